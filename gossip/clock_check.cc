@@ -53,13 +53,14 @@ absl::Duration OwnClockError(std::vector<absl::Duration> differences, size_t mem
 
 absl::Status CheckClock(const ClockState& clock, absl::Duration skew_max) {
   const absl::Time next = base::TimeFromHlc(clock.last_hlc);
-  if (clock.is_cut_off && IsSet(next)) return absl::OkStatus();
+  const bool is_wrong = absl::AbsDuration(clock.error) > skew_max;
+  if (clock.is_cut_off && IsSet(next) && !is_wrong) return absl::OkStatus();
   if (!IsSet(clock.now)) {
     return Refuse(
         absl::StrCat("its clock shows ", InUtc(clock.now),
                      ", so it was never set; set it, and write to another node until then"));
   }
-  if (absl::AbsDuration(clock.error) > skew_max) {
+  if (is_wrong) {
     return Refuse(absl::StrCat("its clock, which shows ", InUtc(clock.now), ", is ",
                                DistanceInWords(clock.error),
                                " those of most members; set it right, and write to another node "
@@ -79,17 +80,24 @@ absl::Status CheckClock(const ClockState& clock, absl::Duration skew_max) {
   return absl::OkStatus();
 }
 
-std::string ClockInWords(const ClockState& clock, absl::Duration skew_max) {
+absl::optional<Condition> ConditionOf(const ClockState& clock, absl::Duration skew_max) {
+  using Kind = Condition::Kind;
   if (const absl::Status status = CheckClock(clock, skew_max); !status.ok()) {
-    return std::string(status.message());
+    Kind kind = IsSet(clock.now) ? Kind::kFutureVersions : Kind::kClockUnset;
+    if (absl::AbsDuration(clock.error) > skew_max) kind = Kind::kClockWrong;
+    return Condition{kind, std::string(status.message())};
   }
   if (const absl::Duration lag = clock.now - base::TimeFromHlc(clock.last_hlc); lag < -skew_max) {
-    return absl::StrCat("its clock is ", DistanceInWords(lag),
-                        " its last write: new writes may lose to older ones, and expire early");
+    return Condition{Kind::kClockOff,
+                     absl::StrCat("its clock is ", DistanceInWords(lag),
+                                  " its last write: new writes may lose to older ones, and expire "
+                                  "early")};
   }
-  if (absl::AbsDuration(clock.error) <= kClockErrorMax) return "";
-  return absl::StrCat("its clock is ", DistanceInWords(clock.error),
-                      " those of most members: of two writes of one key the wrong one may win");
+  if (absl::AbsDuration(clock.error) <= kClockErrorMax) return absl::nullopt;
+  return Condition{Kind::kClockOff,
+                   absl::StrCat("its clock is ", DistanceInWords(clock.error),
+                                " those of most members: of two writes of one key the wrong one "
+                                "may win")};
 }
 
 }  // namespace slipstream::gossip

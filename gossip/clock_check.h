@@ -13,7 +13,9 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "base/version.h"
+#include "gossip/condition.h"
 
 namespace slipstream::gossip {
 
@@ -40,6 +42,8 @@ struct ClockState {
   bool has_sound_majority = true;
 };
 
+// Clocks agree while they are at most this far apart. Versions from further ahead are held back.
+inline constexpr absl::Duration kClockSkewMax = absl::Seconds(60);
 // A clock error above this is reported to the operator.
 inline constexpr absl::Duration kClockErrorMax = absl::Milliseconds(500);
 
@@ -52,11 +56,12 @@ std::string DistanceInWords(absl::Duration ahead);
 // OK if the clock may sign what clients write. Else UNAVAILABLE (CLOCK_WRONG), so that they go to
 // another node: it is off by more than `skew_max`, it was never set, or the next version would lie
 // more than that ahead of it. The message says how far, until when, and what to do.
-// A node that is cut off may sign with a clock that is behind: its versions go on from the last.
+// A node that is cut off may sign with a clock that is behind, unless it is known to be wrong: its
+// versions go on from the last.
 absl::Status CheckClock(const ClockState& clock, absl::Duration skew_max);
 
-// Returns what is wrong with the clock, in words; empty: nothing that is known.
-std::string ClockInWords(const ClockState& clock, absl::Duration skew_max);
+// Returns what is known to be wrong with the clock. The detail is a whole sentence.
+absl::optional<Condition> ConditionOf(const ClockState& clock, absl::Duration skew_max);
 
 }  // namespace slipstream::gossip
 

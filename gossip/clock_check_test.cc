@@ -48,6 +48,10 @@ TEST(OwnClockErrorTest, OfTwoClocksNobodyKnowsWhichIsWrong) {
 
 ClockState RightClock() { return {.now = Noon(), .last_hlc = base::HlcFromTime(Noon())}; }
 
+std::string ClockInWords(const ClockState& clock, absl::Duration skew_max) {
+  return ConditionOf(clock, skew_max).value_or(Condition()).detail;
+}
+
 TEST(CheckClockTest, ARightClockSigns) {
   EXPECT_OK(CheckClock(RightClock(), kSkewMax));
   EXPECT_EQ(ClockInWords(RightClock(), kSkewMax), "");

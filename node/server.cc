@@ -30,6 +30,7 @@
 #include "node/peer/peer_service.h"
 #include "node/redis/port/port.h"
 #include "node/report/admin_service.h"
+#include "node/report/condition_board.h"
 #include "node/report/node_report.h"
 #include "node/rpc/kv_service.h"
 #include "node/rpc/watch_stream.h"
@@ -175,7 +176,9 @@ absl::Status Server::Open(storage::FileSystem* fs) {
                                                          .disk = &replica_->store().disk()},
                                            on_failure);
   MaintenanceOptions maintenance = options_.maintenance;
-  maintenance.find_troubles = [this] { return FindTroubles(options_.data_directory, security()); };
+  maintenance.find_troubles = [this] {
+    return FindTroubles(*replica_, options_.data_directory, security());
+  };
   maintenance_ = std::make_unique<Maintenance>(replica_.get(), maintenance, on_failure);
   trimmer_ = std::make_unique<HeapTrimmer>(options_.replica.storage.memory_limit_bytes);
   workers_ = std::make_unique<WorkerPool>(options_.workers);
@@ -235,7 +238,9 @@ absl::Status Server::Listen() {
   endpoint_.port = sockets.port();
   replica_->NoteListening(ToString(endpoint_));
   acceptor_ = std::make_unique<ConnectionAcceptor>(std::move(sockets), options_.connections);
+  conditions_ = std::make_unique<ConditionBoard>(&serving_, maintenance_.get());
   for (Serving* const serving : {&serving_, &peer_serving_, &admin_serving_}) {
+    serving->conditions = conditions_.get();
     serving->listen_address = ToString(endpoint_);
     serving->connections = acceptor_.get();
   }
@@ -266,10 +271,11 @@ absl::Status Server::Listen() {
   waker_.emplace();
   if (!options_.edge.prefixes.empty()) StartMirrors(edge_seed);
   if (options_.redis.has_value()) SLIP_RETURN_IF_ERROR(OpenRedisPort());
+  FollowConditions();
   acceptor_->Start(std::move(hand_over));
   peers_->KeepBackChannels(&peer_serving_);
   disk_monitor_ = std::make_unique<DiskMonitor>(replica_.get(), maintenance_.get(), &stalls_,
-                                                [this] { OnDiskChanged(); });
+                                                [this] { FollowConditions(); });
   return absl::OkStatus();
 }
 
@@ -294,12 +300,16 @@ absl::Status Server::OpenRedisPort() {
   return absl::OkStatus();
 }
 
-void Server::OnDiskChanged() {
-  const bool hangs = replica_->store().disk().hangs();
+void Server::FollowConditions() {
+  const bool is_ready = conditions_->Look().is_ready();
+  if (std::exchange(is_ready_, is_ready) != is_ready)
+    grpc_server_->GetHealthCheckService()->SetServingStatus(is_ready);
+  const gossip::DiskState disk = replica_->store().disk().state();
+  if (std::exchange(disk_, disk) == disk) return;
+  const bool hangs = disk == gossip::DiskState::kHanging;
   // The gates refuse, as the workers behind them may all be waiting for the disk.
   for (CallGate* const gate : {&peer_gate_, &admin_gate_}) gate->set_disk_hangs(hangs);
   if (hangs) commits_->NoteHang();
-  grpc_server_->GetHealthCheckService()->SetServingStatus(!replica_->stands_aside());
   protocol_->Wake();
 }
 

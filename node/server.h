@@ -168,7 +168,8 @@ class Server {
   absl::Status Listen();
   void StartMirrors(uint64_t seed);
   absl::Status OpenRedisPort();
-  void OnDiskChanged();
+  // Tells the health service, the gates and the protocol what has changed.
+  void FollowConditions();
   // Tells of the engine's failure, the first time.
   void ReportFailure(const absl::Status& status);
 
@@ -214,6 +215,7 @@ class Server {
   Service service_;
   std::unique_ptr<LocalEdge> edge_;
   std::unique_ptr<Fleet> fleet_;
+  std::unique_ptr<ConditionBoard> conditions_;
   std::unique_ptr<redis::Port> redis_;
   Serving serving_;
   // The same, but with gates and workers that clients cannot fill: however busy they keep the node,
@@ -226,6 +228,9 @@ class Server {
   std::unique_ptr<ConnectionAcceptor> acceptor_;
   std::unique_ptr<DiskMonitor> disk_monitor_;
   absl::optional<CallbackWaker> waker_;
+  // As FollowConditions has last found them.
+  bool is_ready_ = true;
+  gossip::DiskState disk_ = gossip::DiskState::kSound;
   bool drained_ = false;
 };
 

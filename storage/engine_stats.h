@@ -86,6 +86,7 @@ struct EngineStats {
   // expire, in memory or in runs, are collectable already. Maintain makes it false where it can be.
   bool may_have_mortals = true;
   LostValueStats lost_values;
+  uint64_t reserved_bytes = 0;  // Of what the file system calls free, puts cannot take so much.
 };
 
 }  // namespace slipstream::storage

@@ -7,6 +7,7 @@
 #include "cli/terminal/duration.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/text.h"
+#include "gossip/marks/disk_state.h"
 #include "gossip/marks/level.h"
 
 namespace slipstream::cli {
@@ -104,6 +105,14 @@ absl::Status ErrorOf(const grpc::Status& status, const grpc::ClientContext& cont
 
 std::string TokenOf(const absl::Status& status) {
   return std::string(status.GetPayload(kTokenPayload).value_or(absl::Cord()));
+}
+
+bool IsUnfit(const absl::StatusOr<v1::StatusResponse>& status) {
+  // Whatever else keeps a node from answering is for the next call to tell.
+  if (!status.ok()) return base::ReasonOf(status.status()) == gossip::kReasonDiskHangs;
+  return (status->has_conditions() && !status->conditions().ready()) ||
+         status->epoch().role() == v1::MEMBER_ROLE_OUTSIDE ||
+         status->epoch().phase() == v1::MEMBER_PHASE_STALE;
 }
 
 bool IsForAnotherNode(const absl::Status& status, Effect effect) {

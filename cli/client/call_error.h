@@ -7,8 +7,10 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {
 
@@ -40,6 +42,9 @@ std::string TokenOf(const absl::Status& status);
 // Returns whether a node has certainly not done a call that ended with `status`, and another one
 // may do it.
 bool IsForAnotherNode(const absl::Status& status, Effect effect);
+
+// Whether a node that has answered the call Status so is not ready, is no member, or is stale.
+bool IsUnfit(const absl::StatusOr<v1::StatusResponse>& status);
 
 }  // namespace slipstream::cli
 

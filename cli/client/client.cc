@@ -149,15 +149,12 @@ class Client::Connection {
            (has_next() && IsForAnotherNode(status, effect) && ConnectNext().ok());
   }
 
-  // Moves on while the node is no member or stale: before a call that cannot move on by itself.
+  // Moves on while the node is unfit: before a call that cannot move on by itself.
   void LeaveUnfit() {
     while (has_next()) {
       const absl::StatusOr<v1::StatusResponse> status = Call(
           &v1::AdminService::Stub::Status, admin(), v1::StatusRequest(), {endpoint_, timeout_});
-      // What keeps a node from answering is for that call to tell.
-      const bool is_unfit = status.ok() && (status->epoch().role() == v1::MEMBER_ROLE_OUTSIDE ||
-                                            status->epoch().phase() == v1::MEMBER_PHASE_STALE);
-      if (!is_unfit || !ConnectNext().ok()) return;
+      if (!IsUnfit(status) || !ConnectNext().ok()) return;
     }
   }
 

@@ -130,6 +130,17 @@ std::string DescribeForce(const Plan& plan) {
       " switched off: a removed node serves on until it reaches a survivor."));
 }
 
+// Of those who are removed while they are away.
+std::string DescribeLeftBehind(const Plan& plan) {
+  std::vector<Seat> away = RemovedSeats(plan);
+  std::erase_if(away, [](const Seat& seat) { return seat.ready(); });
+  if (away.empty()) return "";
+  return "\n" + Wrap(absl::StrCat(
+                    "Writes that have reached none but ", NamesOf(away),
+                    " are left behind, even if they were acknowledged at level one. If clients "
+                    "may have written there, bring it back first."));
+}
+
 Json SeatsJson(const Seats& seats) {
   Json json = Json::array();
   for (const Seat& seat : seats) {
@@ -186,7 +197,7 @@ std::string PlanText(const Plan& plan) {
     absl::StrAppend(&text, "An even number of voters: ", after.count,
                     " survive no more failures than ", after.count - 1, ".\n");
   }
-  if (plan.forced()) absl::StrAppend(&text, "\n", DescribeForce(plan));
+  absl::StrAppend(&text, plan.forced() ? "\n" + DescribeForce(plan) : DescribeLeftBehind(plan));
   return text;
 }
 

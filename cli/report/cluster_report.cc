@@ -357,6 +357,7 @@ void AddCertificates(const v1::StatusResponse& status, Json& json) {
 
 // What an earlier version does not tell is null.
 void AddCluster(const v1::StatusResponse& status, Json& json) {
+  json["conditions"] = ConditionsJson(status.conditions());
   json["newcomer_count"] = status.newcomer_count();
   json["replication"] = status.has_replication() ? ReplicationJson(status.replication()) : Json();
   json["epoch"] = status.has_epoch() ? EpochJson(status.epoch()) : Json();

@@ -123,6 +123,18 @@ Json EpochJson(const v1::EpochStatus& epoch) {
   return json;
 }
 
+Json ConditionsJson(const v1::Conditions& conditions) {
+  Json json = Json::array();
+  for (const v1::Condition& each : conditions.items()) {
+    json.push_back({{"kind", each.kind()},
+                    {"member", each.member()},
+                    {"text", each.text()},
+                    {"since_ms", each.since_ms()},
+                    {"bars", std::vector<std::string>(each.bars().begin(), each.bars().end())}});
+  }
+  return json;
+}
+
 Json CollectionJson(const v1::CollectionStatus& collection) {
   Json json;
   json["floor_ms"] = collection.floor_ms();

@@ -34,6 +34,7 @@ std::string DescribeFloor(const v1::CollectionStatus& collection);
 
 // All fields, under the names that they have in admin.proto; "leader" only if there is one.
 Json EpochJson(const v1::EpochStatus& epoch);
+Json ConditionsJson(const v1::Conditions& conditions);
 Json CollectionJson(const v1::CollectionStatus& collection);
 
 }  // namespace slipstream::cli

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -12,8 +13,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
-#include "base/version.h"
 #include "cli/report/connection_error.h"
+#include "cli/report/earlier_conditions.h"
 #include "cli/report/epoch_report.h"
 #include "cli/report/fleet_report.h"
 #include "cli/report/mirror_report.h"
@@ -21,7 +22,6 @@
 #include "cli/report/verdict.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
-#include "gossip/marks/troubles.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {
@@ -32,8 +32,8 @@ using NodeRoot = v1::RootResponse::NodeRoot;
 // How the error of a node begins that answers, and is no member beside the others. What follows
 // says why, and what to do.
 constexpr absl::string_view kRefusal = "FAILED_PRECONDITION: ";
-// Members hold back what is further ahead of their clocks.
-constexpr absl::Duration kClockSkewMax = absl::Seconds(60);
+// Fewer bytes of deleted keys are no reason to give up a member and the writes that it has taken.
+constexpr uint64_t kWaitingBytesMin = 1 << 20;
 
 // "all 3 members are up", "2 of 3 members are up"
 std::string DescribeMembers(int up_count, int count) {
@@ -217,14 +217,15 @@ void AddCollection(const v1::CollectionStatus& collection, Health& health) {
   for (const v1::CollectionStatus::Holder& holder : collection.holders()) {
     if (holder.away_ms() > collection.grace_ms()) overdue.push_back(Escape(holder.name()));
   }
-  if (overdue.empty()) {
+  if (overdue.empty() || collection.waiting_bytes() < kWaitingBytesMin) {
     health.remarks.push_back(absl::StrCat(DescribeHolders(collection), "."));
     return;
   }
   health.tasks.push_back(absl::StrCat(
       DescribeHolders(collection), ". They take ", FormatBytes(collection.waiting_bytes()),
       ". Bring ", absl::StrJoin(overdue, ", "), " back, or release them: slipctl member remove ",
-      absl::StrJoin(overdue, " ")));
+      absl::StrJoin(overdue, " "),
+      ". A removal leaves behind the writes that only a removed member has."));
 }
 
 void AddDifference(const NodeAnswers& answers, const Verdict& verdict,
@@ -280,8 +281,9 @@ void AddDamage(const NodeAnswers& answers, std::vector<std::string>& tasks) {
   if (keys.empty()) return;
   absl::StrAppend(&tasks.back(),
                   keys.size() < count ? " Among them: " : " Damaged: ", absl::StrJoin(keys, ", "),
-                  ". If slipctl explain KEY finds no copy on any member, put the key again, or "
-                  "give it up with slipctl delete KEY.");
+                  ". The node reads them again by itself, so mend the disk first. If they stay "
+                  "and slipctl explain KEY finds no copy on any member, put the key again, or "
+                  "give its last value up with slipctl delete KEY.");
 }
 
 void AddLevels(const v1::ReplicationStatus& replication, std::vector<std::string>& tasks) {
@@ -332,18 +334,6 @@ void AddRestore(const v1::RestoreStatus& restore, std::vector<std::string>& task
       "revert with that snapshot. This notice ends by itself after a day."));
 }
 
-void AddDisk(const v1::StatusResponse& status, std::vector<std::string>& tasks) {
-  const uint64_t free_bytes = status.disk_free_bytes();
-  if (!gossip::IsNearlyFull(free_bytes, status.disk_bytes())) return;
-  const bool uploads = std::any_of(status.mirrors().begin(), status.mirrors().end(),
-                                   [](const v1::MirrorStatus& mirror) { return mirror.uploads(); });
-  tasks.push_back(absl::StrCat(
-      "This node's disk is nearly full: ", FormatBytes(free_bytes), " of ",
-      FormatBytes(status.disk_bytes()), " are free. ",
-      uploads ? "Give it room; a full disk takes no puts, but its uploads go on."
-              : "Free some, or delete keys; a full disk takes no puts, only reads and deletes."));
-}
-
 void AddConnections(const v1::StatusResponse& status, std::vector<std::string>& tasks) {
   if (status.connection_count() == 0 || status.connection_room_count() > 0) return;
   tasks.push_back(absl::StrCat(
@@ -352,49 +342,20 @@ void AddConnections(const v1::StatusResponse& status, std::vector<std::string>& 
       "files (ulimit -n)."));
 }
 
-void AddClock(const NodeAnswers& answers, Health& health) {
-  const v1::StatusResponse& status = answers.status;
-  std::vector<std::string>& tasks = health.tasks;
-  if (!status.clock_problem().empty()) {
-    tasks.push_back(absl::StrCat("The clock: ", Escape(status.clock_problem())));
-    return;
+// The node has put those of its peers among the sentences of the epoch, and some of its own.
+void AddConditions(const NodeAnswers& answers, Health& health) {
+  if (!answers.status.has_conditions()) return AddEarlierConditions(answers, health);
+  for (const v1::Condition& condition : answers.status.conditions().items()) {
+    if (!condition.member().empty() || condition.urgency() == v1::URGENCY_UNSPECIFIED) continue;
+    std::string text = Escape(condition.text());
+    std::vector<std::string>& list =
+        condition.urgency() == v1::URGENCY_TASK ? health.tasks : health.remarks;
+    // AddDamage says more of damaged keys.
+    if (text.empty() || condition.kind() == "damaged_keys" || absl::c_linear_search(list, text))
+      continue;
+    text[0] = absl::ascii_toupper(text[0]);
+    list.push_back(text + ".");
   }
-  if (status.clock_ms() == 0) return;
-  const absl::Time clock = absl::FromUnixMillis(static_cast<int64_t>(status.clock_ms()));
-  const absl::Duration ahead = base::TimeFromHlc(status.hlc()) - clock;
-  if (ahead <= kClockSkewMax) return;
-  if (answers.members.members_size() == 1) {
-    health.remarks.push_back(absl::StrCat(
-        "This node's writes are dated ", DescribeDuration(ahead),
-        " ahead of its clock, as that was or is wrong. Alone it works as ever, but no other node "
-        "can join it until then."));
-    return;
-  }
-  tasks.push_back(absl::StrCat(
-      "This node's writes are dated ", DescribeDuration(ahead),
-      " ahead of its clock, as a clock was or is wrong. Set the clocks of all members right; until "
-      "that time has come, other members hold its writes back."));
-}
-
-void AddCertificate(const v1::StatusResponse& status, std::vector<std::string>& tasks) {
-  if (!status.tls_directory_problem().empty()) {
-    tasks.push_back(absl::StrCat("This node's --tls-dir: ", Escape(status.tls_directory_problem()),
-                                 ". Copy the right files there before the node's next start."));
-  }
-  if (!status.certificate_problem().empty()) {
-    tasks.push_back(absl::StrCat("This node is locked out: ", Escape(status.certificate_problem()),
-                                 ". Stop it, or copy a new certificate to it."));
-    return;
-  }
-  if (status.certificate_expires_at_ms() == 0) return;
-  const auto end = absl::FromUnixMillis(static_cast<int64_t>(status.certificate_expires_at_ms()));
-  const absl::Duration left = end - absl::FromUnixMillis(static_cast<int64_t>(status.clock_ms()));
-  if (left > gossip::kRenewalNotice) return;
-  tasks.push_back(absl::StrCat(
-      "This node's certificate ",
-      left > absl::ZeroDuration() ? absl::StrCat("ends in ", DescribeDuration(left)) : "has ended",
-      ". Make it a new one with slipctl cert renew, and copy that to the node. If slipctl cert "
-      "show says that its authority ends then, replace that."));
 }
 
 void AddMirrors(const v1::StatusResponse& status, std::vector<std::string>& tasks) {
@@ -430,10 +391,8 @@ Health Examine(NodeAnswers answers) {
     health.tasks.push_back(Escape(problem));
   for (const v1::RedisNotice& notice : answers.status.redis().notices())
     health.remarks.push_back(DescribeRedisNotice(notice));
-  AddDisk(answers.status, health.tasks);
   AddConnections(answers.status, health.tasks);
-  AddClock(answers, health);
-  AddCertificate(answers.status, health.tasks);
+  AddConditions(answers, health);
   AddDifference(answers, verdict, health.tasks);
   if (answers.fleet.ok()) {
     ExamineFleet(*answers.fleet, health);

@@ -385,9 +385,31 @@ TEST(HealthTest, AHolderOfTheFloorIsSomethingToDoOnlyAfterTheGrace) {
   EXPECT_THAT(Examine(answers).tasks, IsEmpty());
   EXPECT_THAT(Examine(answers).remarks, ElementsAre(fact));
   collection.set_grace_ms(3 * kHourMs - 1);
+  EXPECT_THAT(Examine(answers).tasks, IsEmpty()) << "no member is given up for a few bytes";
+  collection.set_waiting_bytes(2 << 20);
   EXPECT_THAT(Examine(answers).tasks,
-              ElementsAre(fact + " They take 2 KiB. Bring n3 back, or release them: slipctl "
-                                 "member remove n3"));
+              ElementsAre(fact + " They take 2 MiB. Bring n3 back, or release them: slipctl "
+                                 "member remove n3. A removal leaves behind the writes that only a "
+                                 "removed member has."));
+}
+
+TEST(HealthTest, TellsTheNodesOwnConditionsOnceAndJudgesNoFigures) {
+  NodeAnswers answers = ClusterWithEpoch(3);
+  answers.status.set_disk_free_bytes(0);
+  answers.status.mutable_epoch()->add_problems("told already");
+  const auto add = [&answers](const char* member, const char* text, v1::Urgency urgency) {
+    v1::Condition& condition = *answers.status.mutable_conditions()->add_items();
+    condition.set_member(member);
+    condition.set_text(text);
+    condition.set_urgency(urgency);
+  };
+  add("", "told already", v1::URGENCY_TASK);
+  add("", "a kind of a later version", v1::URGENCY_TASK);
+  add("", "worth knowing", v1::URGENCY_REMARK);
+  add("", "in the order of things", v1::URGENCY_UNSPECIFIED);
+  add("n2", "among the epoch's sentences", v1::URGENCY_TASK);
+  EXPECT_THAT(Examine(answers).tasks, ElementsAre("told already", "A kind of a later version."));
+  EXPECT_THAT(Examine(answers).remarks, ElementsAre("Worth knowing."));
 }
 
 TEST(HealthTest, HasUnconfirmedWritesToDo) {

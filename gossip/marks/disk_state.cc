@@ -4,20 +4,6 @@
 
 namespace slipstream::gossip {
 
-absl::string_view InWords(DiskState state) {
-  switch (state) {
-    case DiskState::kFull:
-      return "is full";
-    case DiskState::kSlow:
-      return "is very slow";
-    case DiskState::kHanging:
-      return "hangs";
-    case DiskState::kSound:
-      break;
-  }
-  return "works";
-}
-
 absl::Status DiskHangsError() {
   return base::WithReason(absl::UnavailableError("the node's disk hangs"), kReasonDiskHangs);
 }

@@ -14,9 +14,6 @@ enum class DiskState : uint8_t { kSound = 0, kFull = 1, kSlow = 2, kHanging = 3 
 
 inline bool IsStalled(DiskState state) { return state >= DiskState::kSlow; }
 
-// Returns what follows "the disk" in a sentence.
-absl::string_view InWords(DiskState state);
-
 inline constexpr absl::string_view kReasonDiskHangs = "DISK_HANGS";
 
 // UNAVAILABLE (DISK_HANGS). A call of an operator or a forwarded one has done nothing. Another call

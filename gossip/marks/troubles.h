@@ -1,5 +1,4 @@
-// Troubles: what a member tells the others of itself, so that the status of each names it. No rule
-// of the protocol reads them.
+// Troubles: what a member tells the others of itself, so that each knows its conditions.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_TROUBLES_H_
 #define SLIPSTREAM_GOSSIP_MARKS_TROUBLES_H_
 
@@ -23,6 +22,7 @@ struct Troubles {
   bool has_disk_errors = false;  // Its background work meets errors of the device.
   bool is_disk_nearly_full = false;
   bool has_future_versions = false;  // It takes no writes until its clock has reached them.
+  bool has_wrong_clock = false;      // Version 0.5.0 does not tell this.
   // When its certificate ends, in Unix milliseconds; 0 unless it is time to renew that.
   uint64_t certificate_ends_at_ms = 0;
 

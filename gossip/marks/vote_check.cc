@@ -8,6 +8,7 @@
 #include "gossip/contact.h"
 #include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
+#include "gossip/marks/told_conditions.h"
 
 namespace slipstream::gossip {
 namespace {
@@ -32,6 +33,29 @@ std::string WhyNotOneEpoch(absl::Span<const NamedHeartbeat> members) {
     }
   }
   return "";
+}
+
+// Says why a majority that can vote and lead would be lost if one more voter stopped. If there is
+// none anyway, a restart costs nothing, and may be the cure.
+std::string WhyNoneToSpare(absl::Span<const NamedHeartbeat> members) {
+  size_t voter_count = 0;
+  size_t able_count = 0;
+  std::string why;
+  for (const auto& [name, heartbeat, role] : members) {
+    if (role != MemberRole::kVoter) continue;
+    ++voter_count;
+    Fitness fitness{ConditionsOf(heartbeat.progress)};
+    for (Condition& each : fitness.conditions) each.member = name;
+    const Condition* obstacle = fitness.Obstacle(Duty::kVote);
+    if (obstacle == nullptr) obstacle = fitness.Obstacle(Duty::kLead);
+    if (obstacle == nullptr) {
+      ++able_count;
+    } else {
+      why = Describe(*obstacle);
+    }
+  }
+  if (voter_count < 3 || able_count != voter_count / 2 + 1) return "";
+  return absl::StrCat("the majority can spare no voter while ", why);
 }
 
 }  // namespace
@@ -66,7 +90,8 @@ std::string WhyNotAllCount(absl::Span<const NamedHeartbeat> members) {
     if ((has_epoch || member.heartbeat.votes) && !is_doubted) continue;
     return absl::StrCat(member.name, " has yet to catch up", has_epoch ? "" : " with every member");
   }
-  return have_epochs ? WhyNotOneEpoch(members) : "";
+  const std::string why = have_epochs ? WhyNotOneEpoch(members) : "";
+  return why.empty() ? WhyNoneToSpare(members) : why;
 }
 
 bool Reaches(const Heartbeat& heartbeat, base::ActorId actor) {

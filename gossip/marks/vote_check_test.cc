@@ -32,6 +32,25 @@ TEST(VoteCheckTest, FindsNothingAmongHealthyMembersOrAlone) {
   EXPECT_EQ(WhyNotAllCount({NamedHeartbeat{.name = "alone"}}), "");
 }
 
+TEST(VoteCheckTest, SparesNoVoterWhileAnotherCannotVoteOrLead) {
+  std::vector<NamedHeartbeat> members = Healthy();
+  EpochProgress& second = members[1].heartbeat.progress;
+  second.disk = DiskState::kSlow;
+  EXPECT_EQ(WhyNotAllCount(members), "");
+  second.disk = DiskState::kFull;
+  EXPECT_EQ(WhyNotAllCount(members),
+            "the majority can spare no voter while the disk of n2 is full; give it room");
+  second.disk = DiskState::kSound;
+  second.troubles.has_wrong_clock = true;
+  EXPECT_NE(WhyNotAllCount(members), "");
+}
+
+TEST(VoteCheckTest, LetsAVoterRestartIfNoMajorityWorksAnyway) {
+  std::vector<NamedHeartbeat> members = Healthy();
+  for (NamedHeartbeat& member : members) member.heartbeat.progress.disk = DiskState::kFull;
+  EXPECT_EQ(WhyNotAllCount(members), "");
+}
+
 TEST(VoteCheckTest, NamesWhoDoesNotVote) {
   std::vector<NamedHeartbeat> members = Healthy();
   members[2].heartbeat.votes = false;

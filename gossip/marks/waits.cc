@@ -46,6 +46,10 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
           wait,
           absl::AbortedError(
               "its version is older than what the members have settled; check this node's clock"));
+    } else if (IsMisdated(wait)) {
+      status = OutcomeUnknown(
+          wait, absl::AbortedError("a clock is wrong, so an earlier write of its key may win; "
+                                   "`slipctl status` names that clock"));
     } else if (IsQuarantined(wait)) {
       status = OutcomeUnknown(
           wait, absl::DataLossError("its record is damaged, and may have no sound copy"));
@@ -72,11 +76,22 @@ void Waits::Settle(absl::Time now, absl::FunctionRef<absl::Status(Level)> check,
 bool Waits::IsReached(const Wait& wait) const {
   if (wait.is_pause) return false;
   if (wait.is_throttled) return !outruns_peers_;
+  if (clock_ == Clock::kAwaited && (wait.needs_clock || wait.first_written != 0)) return false;
   if (wait.doubted.hlc != 0 && !ledger_.Covers({wait.doubted})) return false;
   if (wait.needs_all_present && !peer_marks_.AllPresentCover(wait.token)) return false;
   if (wait.level == Level::kOne) return ledger_.Covers(wait.token);
   return peer_marks_.CountCovering(wait.token) >=
          MembersNeeded(wait.level, peer_marks_.voter_count());
+}
+
+bool Waits::IsMisdated(const Wait& wait) const {
+  if (wait.first_written == 0) return false;
+  const auto has_lost_by_far = [this](const Superseded& each) {
+    return base::TimeFromHlc(each.by.hlc) - base::TimeFromHlc(each.hlc) > clock_skew_max_;
+  };
+  const std::vector<Superseded> superseded = SupersededOf(wait);
+  return clock_ == Clock::kWrong ||
+         std::any_of(superseded.begin(), superseded.end(), has_lost_by_far);
 }
 
 // A floor also covers a write that no member ever got.

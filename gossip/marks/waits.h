@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/version.h"
+#include "gossip/clock_check.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/key_poll.h"
 #include "gossip/marks/ledger.h"
@@ -51,6 +52,7 @@ struct Wait {
   bool is_throttled = false;
   bool is_pause = false;           // The call only waits for `timeout`; the outcome says nothing.
   bool needs_all_present = false;  // The call also waits for PeerMarks::AllPresentCover.
+  bool needs_clock = false;        // The call also waits while the verdict on the clock is awaited.
   Done done;
 };
 
@@ -58,13 +60,22 @@ struct Wait {
 class Waits {
  public:
   // `actor` is this node's. The others must outlive this object.
-  Waits(base::ActorId actor, const PeerMarks* peer_marks, const Ledger* ledger, Window* window)
-      : actor_(actor), peer_marks_(*peer_marks), ledger_(*ledger), window_(*window) {}
+  Waits(base::ActorId actor, const PeerMarks* peer_marks, const Ledger* ledger, Window* window,
+        absl::Duration clock_skew_max = kClockSkewMax)
+      : actor_(actor),
+        peer_marks_(*peer_marks),
+        ledger_(*ledger),
+        window_(*window),
+        clock_skew_max_(clock_skew_max) {}
 
   void Add(Wait wait, absl::Time now);
   void NoteSuperseded(const Superseded& superseded);
   // Says whether throttled waits go on.
   void set_outruns_peers(bool outruns_peers) { outruns_peers_ = outruns_peers; }
+  // While the verdict on this node's clock is awaited, the waits for its own writes go on. If the
+  // clock is wrong, their outcome is unknown.
+  enum class Clock { kUsable, kAwaited, kWrong };
+  void set_clock(Clock clock) { clock_ = clock; }
   // Lets no present wait last beyond `end`.
   void EndBy(absl::Time end);
   // Ends the waits that are over. `check` is PeerMarks::Check, or returns its cached result.
@@ -97,6 +108,8 @@ class Waits {
   bool IsReached(const Wait& wait) const;
   // Whether a write that `wait` is for is in quarantine on this node.
   bool IsQuarantined(const Wait& wait) const;
+  // Whether a write that `wait` is for may lose to an earlier one, because of a clock.
+  bool IsMisdated(const Wait& wait) const;
   bool IsBelowAFloor(base::Hlc hlc) const;
   absl::Status TokenAhead(const Token& token) const;
   absl::Status OutcomeUnknown(const Wait& wait, const absl::Status& refusal) const;
@@ -106,10 +119,12 @@ class Waits {
   const PeerMarks& peer_marks_;
   const Ledger& ledger_;
   Window& window_;
+  const absl::Duration clock_skew_max_;
   std::list<Waiting> waiting_;  // The oldest first.
   size_t serial_count_ = 0;     // How many waits are for serial calls.
   std::map<base::Hlc, base::Version> superseded_;
   bool outruns_peers_ = false;
+  Clock clock_ = Clock::kUsable;
 };
 
 }  // namespace slipstream::gossip

@@ -5,29 +5,27 @@
 #include <utility>
 
 #include "base/error_reason.h"
+#include "gossip/marks/told_conditions.h"
 
 namespace slipstream::gossip {
 
-DiskState DiskOf(const Member& member, const PeerMarks& peer_marks) {
+std::vector<Condition> ConditionsOf(const Member& member, const PeerMarks& peer_marks) {
   if (const PeerMarks::Peer* const peer = peer_marks.Find(member)) {
-    return peer->heartbeat.progress.disk;
+    return ConditionsOf(peer->heartbeat.progress);
   }
   // A log that cannot be synced lets no heartbeat leave.
   const std::string reason = base::ReasonOf(member.error);
-  if (reason == base::kReasonDiskFull) return DiskState::kFull;
-  return reason == kReasonDiskHangs ? DiskState::kHanging : DiskState::kSound;
+  if (reason == base::kReasonDiskFull) return ConditionsOf(DiskState::kFull);
+  return ConditionsOf(reason == kReasonDiskHangs ? DiskState::kHanging : DiskState::kSound);
 }
 
-bool IsDispensable(const PeerMarks& peer_marks) {
-  size_t count = 0;
+Duties FindRelief(const PeerMarks& peer_marks) {
+  std::vector<std::vector<Condition>> present;
   for (const Member* const member : peer_marks.members().others()) {
-    const PeerMarks::Peer* const peer = peer_marks.Find(*member);
-    if (member->role != MemberRole::kVoter || peer == nullptr) continue;
-    // It need not be ready, as nobody is just after an election.
-    const EpochProgress& theirs = peer->heartbeat.progress;
-    if (theirs.disk == DiskState::kSound && !theirs.is_recovering && !theirs.is_stale) ++count;
+    if (member->role == MemberRole::kVoter && peer_marks.Find(*member) != nullptr)
+      present.push_back(ConditionsOf(*member, peer_marks));
   }
-  return 2 * count > peer_marks.voter_count();
+  return FindRelief(present, peer_marks.voter_count());
 }
 
 bool StuckCheck::Observe(uint64_t busy_step, absl::Time now) {

@@ -4,25 +4,21 @@
 #define SLIPSTREAM_GOSSIP_MEMBERS_FITNESS_H_
 
 #include <cstdint>
+#include <vector>
 
 #include "absl/time/time.h"
-#include "gossip/marks/disk_state.h"
+#include "gossip/condition.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
 
-// Returns what `member` has told of its disk; kSound if it is away.
-DiskState DiskOf(const Member& member, const PeerMarks& peer_marks);
+// Returns the conditions that `member` has told of, without its name; none if it is away.
+std::vector<Condition> ConditionsOf(const Member& member, const PeerMarks& peer_marks);
 
-// Whether the other voters that are present, with sound disks, are a majority.
-bool IsDispensable(const PeerMarks& peer_marks);
-
-// Whether a node should neither lead nor be sent clients. One with a full or slow disk is better
-// than none, and as all members hold the same data, their disks tend to fill together.
-inline bool StandsAside(DiskState disk, bool is_dispensable) {
-  return disk == DiskState::kHanging || (disk != DiskState::kSound && is_dispensable);
-}
+// As FindRelief, of the voters that are present. They need not be ready, as nobody is just after an
+// election.
+Duties FindRelief(const PeerMarks& peer_marks);
 
 // Judges a peer whose protocol path waits for something, and so cannot resign. Thread-compatible.
 class StuckCheck {

@@ -4,8 +4,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "base/error_reason.h"
+#include "gossip/condition.h"
 #include "gossip/marks/level.h"
-#include "gossip/members/fitness.h"
 
 namespace slipstream::gossip {
 namespace {
@@ -43,7 +43,6 @@ void DescribePhase(const PhaseFacts& facts, EpochProgress& progress) {
                          (!facts.has_seat || facts.awaits_cluster || facts.is_stranded);
   progress.brings_keys = facts.has_run_alone || facts.is_stranded;
   progress.disk = facts.disk;
-  progress.cannot_lead = StandsAside(facts.disk, facts.is_dispensable);
 }
 
 absl::Status RefusalOf(const PhaseFacts& facts, absl::string_view endpoint) {
@@ -75,11 +74,6 @@ absl::Status RefusalOf(const PhaseFacts& facts, absl::string_view endpoint) {
       kReasonLevelUnreachable);
 }
 
-absl::Status StaleError() {
-  return base::WithReason(
-      absl::UnavailableError("this node is stale: it may hold keys that were deleted while it was "
-                             "away, until a member has repaired it"),
-      kReasonNodeStale);
-}
+absl::Status StaleError() { return RefusalFor({Condition::Kind::kStale}); }
 
 }  // namespace slipstream::gossip

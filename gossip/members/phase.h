@@ -45,7 +45,6 @@ struct PhaseFacts {
   bool is_stranded = false;  // It is a non-voter that finds another cluster where its voters were.
   bool knows_unsafe_bound = false;  // QuorumRule::unsafe_through is known.
   DiskState disk = DiskState::kSound;
-  bool is_dispensable = false;  // As IsDispensable.
 };
 
 Phase PhaseOf(const PhaseFacts& facts);

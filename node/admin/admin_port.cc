@@ -7,9 +7,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "gossip/condition.h"
 #include "node/admin/metrics_text.h"
 #include "node/admin/node_metrics.h"
 #include "node/admin/process_metrics.h"
+#include "node/admin/readiness.h"
 #include "node/http/same_site.h"
 #include "node/sockets/listen_sockets.h"
 
@@ -79,8 +81,8 @@ AdminPort::~AdminPort() {
 }
 
 void AdminPort::Attach(const WatchedNode& node, std::shared_ptr<grpc::Channel> channel) {
-  gateway_.Attach(std::move(channel));
-  page_.Attach(node.serving, node.maintenance);
+  gateway_.Attach(std::move(channel), node.serving);
+  page_.Attach(node.serving);
   absl::MutexLock lock(&mutex_);
   node_ = node;
   leaving_ = false;
@@ -95,9 +97,6 @@ void AdminPort::Detach() {
 }
 
 void AdminPort::Dispatch(HttpRequest request, const HttpReply& reply) {
-  // It has timed out during the stall, and may have saved something newer at another node.
-  if (request.has_hung_up && IsWaking())
-    return reply({.status = 503, .body = "the node stood still, and the client has gone\n"});
   const bool may_wait =
       request.path == "/page.json" || (request.path == "/metrics" && !DiskHangs());
   if (!may_wait) return Answer(std::move(request), reply);
@@ -105,11 +104,6 @@ void AdminPort::Dispatch(HttpRequest request, const HttpReply& reply) {
   const absl::Status queued = reporter_.Submit(
       [this, request = std::move(request), reply]() mutable { Answer(std::move(request), reply); });
   if (!queued.ok()) reply({.status = 503, .body = absl::StrCat(queued.message(), "\n")});
-}
-
-bool AdminPort::IsWaking() const {
-  absl::ReaderMutexLock lock(&mutex_);
-  return node_.has_value() && node_->serving->service->host->IsWaking();
 }
 
 bool AdminPort::DiskHangs() const {
@@ -153,14 +147,11 @@ bool AdminPort::IsOwnName(const std::string& host) const {
          (security_ != nullptr && security_->credentials()->certificate().CheckHost(host).ok());
 }
 
-std::vector<ReadinessCheck> AdminPort::Check() const {
-  if (leaving_) return CheckLeavingNode();
-  return node_.has_value() ? CheckServingNode(*node_) : CheckStartingNode();
-}
-
 HttpResponse AdminPort::AnswerReady(const HttpRequest& request) const {
   absl::ReaderMutexLock lock(&mutex_);
-  return AnswerReadiness(Check(), request);
+  if (node_.has_value()) return AnswerReadiness(*node_->serving, request);
+  using Kind = gossip::Condition::Kind;
+  return AnswerUnready({leaving_ ? Kind::kLeaving : Kind::kStarting});
 }
 
 HttpResponse AdminPort::AnswerMetrics() const {

@@ -7,13 +7,11 @@
 
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/types/optional.h"
-#include "node/admin/readiness.h"
 #include "node/admin/watched_node.h"
 #include "node/gateway/gateway.h"
 #include "node/http/http_message.h"
@@ -59,9 +57,7 @@ class AdminPort {
   void Dispatch(HttpRequest request, const HttpReply& reply);
   absl::Status Authorize(const HttpRequest& request) const ABSL_LOCKS_EXCLUDED(mutex_);
   bool DiskHangs() const ABSL_LOCKS_EXCLUDED(mutex_);
-  bool IsWaking() const ABSL_LOCKS_EXCLUDED(mutex_);
   bool IsOwnName(const std::string& host) const;
-  std::vector<ReadinessCheck> Check() const ABSL_SHARED_LOCKS_REQUIRED(mutex_);
   HttpResponse AnswerReady(const HttpRequest& request) const ABSL_LOCKS_EXCLUDED(mutex_);
   HttpResponse AnswerMetrics() const ABSL_LOCKS_EXCLUDED(mutex_);
 

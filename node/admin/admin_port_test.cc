@@ -37,7 +37,6 @@ class AdminPortTest : public testing::Test {
   void Attach(TestServer& server) {
     port_->Attach({.serving = &server.server().serving(),
                    .peer_serving = &server.server().peer_serving(),
-                   .maintenance = &server.server().maintenance(),
                    .security = server.server().security()},
                   server.server().OpenLocalChannel());
   }
@@ -98,7 +97,8 @@ TEST_F(AdminPortTest, ANodeWhoseDiskIsFullIsStillSentTheDeletesThatFreeIt) {
   }
   while (server.server().maintenance().space_error().ok()) std::this_thread::yield();
   EXPECT_EQ(Get("/readyz").status, 200);
-  EXPECT_THAT(Get("/readyz", "verbose").body, HasSubstr("ok    engine   the disk is full"));
+  EXPECT_THAT(Get("/readyz", "verbose").body,
+              HasSubstr("ok    disk     the disk of this node is full"));
   EXPECT_THAT(Get("/metrics").body, HasSubstr("\nslipstream_disk_full 1\n"));
   port_->Detach();
 }

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <filesystem>
 #include <string>
-#include <system_error>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -15,10 +13,9 @@
 #include "absl/types/optional.h"
 #include "base/duration_histogram.h"
 #include "base/program_version.h"
+#include "gossip/condition.h"
 #include "gossip/contact.h"
-#include "gossip/marks/disk_state.h"
 #include "merkle/tree.h"
-#include "node/admin/readiness.h"
 #include "node/calls/call_metrics.h"
 #include "node/calls/method.h"
 #include "node/edge/edge.h"
@@ -29,9 +26,11 @@
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/replica.h"
+#include "node/report/condition_board.h"
 #include "node/report/epoch_status.h"
 #include "node/report/redis_report.h"
 #include "node/store/key_totals.h"
+#include "node/threads/disk_space.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/credentials.h"
 #include "slipstream/v1/admin.pb.h"
@@ -41,20 +40,26 @@
 namespace slipstream::node {
 namespace {
 
+using Kind = gossip::Condition::Kind;
+
 void AddStateMetrics(const WatchedNode& node, MetricsText& text) {
   Replica& replica = *node.serving->replica;
   text.BeginGauge("slipstream_build_info", "Always 1; the label names the program's version.");
   text.Add(1, {{"version", base::kProgramVersion}});
+  const NodeConditions found = node.serving->conditions->Look();
+  const auto has = [&found](Kind kind) { return found.own.Has(kind) ? 1 : 0; };
   text.AddGauge("slipstream_ready", "1 if /readyz says that the node is ready.",
-                IsReady(CheckServingNode(node)) ? 1 : 0);
-  const gossip::DiskState disk = replica.store().disk().state();
+                found.is_ready() ? 1 : 0);
+  text.BeginGauge("slipstream_condition", "1 while the node has the condition that is named.");
+  for (const gossip::ConditionTraits& row : gossip::ConditionTable())
+    text.Add(has(row.kind), {{"kind", row.name}});
   text.AddGauge("slipstream_disk_full", "1 while there is no space for the log, or another file.",
-                node.maintenance->space_error().ok() && disk != gossip::DiskState::kFull ? 0 : 1);
+                has(Kind::kDiskFull));
   text.AddGauge("slipstream_disk_stalled", "1 while the disk hangs or is very slow.",
-                IsStalled(disk) ? 1 : 0);
+                has(Kind::kDiskHangs) + has(Kind::kDiskSlow));
   text.AddGauge("slipstream_clock_error_seconds",
                 "How far the clock is ahead of those of most members; negative: behind.",
-                replica.clock_error());
+                replica.clock().error());
   text.AddGauge("slipstream_last_backup_timestamp_seconds",
                 "The moment of the last backup of this node, since 1970; 0: none since its start.",
                 absl::FromUnixMillis(node.serving->snapshots->last_backup_at_ms()));
@@ -189,7 +194,11 @@ void AddPeerMetrics(const std::vector<MemberState>& members, MetricsText& text) 
       members, "slipstream_peer_disk_trouble",
       "1 while the peer says that its disk is full, very slow or hanging.",
       [&](const MemberState& member) {
-        return always(member.disk == gossip::DiskState::kSound ? 0 : 1);
+        const gossip::Fitness peer{member.conditions};
+        return always(peer.Has(Kind::kDiskFull) || peer.Has(Kind::kDiskSlow) ||
+                              peer.Has(Kind::kDiskHangs)
+                          ? 1
+                          : 0);
       },
       text);
   AddPeerGauge(
@@ -350,11 +359,11 @@ void AddLoadMetrics(const WatchedNode& node, MetricsText& text) {
                 connections.open_count);
   text.AddGauge("slipstream_connections_free", "How many more would be taken.",
                 connections.room_count);
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(serving.data_directory, error);
-  if (error) return;
-  text.AddGauge("slipstream_disk_free_bytes", "Free space where the data is.", space.available);
-  text.AddGauge("slipstream_disk_size_bytes", "Size of that file system.", space.capacity);
+  const absl::optional<DiskSpace> space = FindDiskSpace(*serving.replica, serving.data_directory);
+  if (!space.has_value()) return;
+  text.AddGauge("slipstream_disk_free_bytes", "Space that puts may still take where the data is.",
+                space->free_bytes);
+  text.AddGauge("slipstream_disk_size_bytes", "Size of that file system.", space->disk_bytes);
 }
 
 void AddMirrorMetrics(const Serving& serving, MetricsText& text) {

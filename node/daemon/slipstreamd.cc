@@ -50,6 +50,7 @@
 #include "node/redis/port/port.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/replica_types.h"
+#include "node/report/condition_board.h"
 #include "node/report/node_report.h"
 #include "node/server.h"
 #include "node/sockets/connection_acceptor.h"
@@ -145,17 +146,13 @@ void LogNews(Server& server, StateReport& report, Log& log) {
                         .newcomers = cluster.newcomers,
                         .epoch = cluster.epoch,
                         .failed_repair_count = server.replica().repair_stats().failed_repair_count,
-                        .space_error = server.maintenance().space_error(),
-                        .clock_problem = server.replica().ClockProblem(WallNow()),
                         .doubt = server.replica().store().ledger().doubt(),
                         .vote_problem = server.replica().VoteProblem(),
                         .was_rolled_back = cluster.heartbeat.was_rolled_back,
                         .discarded_count = server.replica().store().discarder().discarded_count(),
                         .faults = server.replica().store().faults().report(),
                         .restored = server.replica().store().restore_watch().report(),
-                        .disk = server.replica().store().disk().state(),
-                        .disk_error = server.replica().store().disk().error(),
-                        .lost_value_count = server.replica().store().clock_trust().lost().count,
+                        .conditions = server.serving().conditions->Look().own.conditions,
                         .given_up_count = server.replica().store().clock_trust().given_up_count()};
   LogEvents(report.Look(state, SteadyNow()), log);
   LogCalls(*server.serving().records, log);
@@ -227,7 +224,6 @@ void Attach(AdminPort* admin, const Server& server, Log& log) {
   if (admin == nullptr) return;
   admin->Attach({.serving = &server.serving(),
                  .peer_serving = &server.peer_serving(),
-                 .maintenance = &server.maintenance(),
                  .security = server.security()},
                 server.OpenLocalChannel());
   log.Write(LogLevel::kInfo, "admin_listening",

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -61,22 +62,11 @@ std::vector<StateEvent> StateReport::Look(const NodeState& state, absl::Duration
   }
   LookAtEpoch(state, now, events);
   LookAtNewcomers(state, events);
-  LookAtClock(state.clock_problem, now, events);
+  LookAtConditions(state, now, events);
   LookAtVote(state, now, events);
-  LookAtStall(state.disk, now, events);
-  LookAtDamage(state, now, events);
+  LookAtLostValues(state, events);
   LookAtFaults(state.faults, events);
   if (state.restored.has_value()) LookAtRestore(*state.restored, now, events);
-  if (Tells(disk_, state.space_error.ok() ? 0 : 1, now)) {
-    events.push_back(
-        state.space_error.ok()
-            ? StateEvent{LogLevel::kInfo, "disk_has_room", "there is space for the log again", ""}
-            : StateEvent{LogLevel::kError, "disk_full",
-                         absl::StrCat("writes are refused, reads and deletes go on; free space, or "
-                                      "delete keys: ",
-                                      state.space_error.message()),
-                         ""});
-  }
   return events;
 }
 
@@ -238,22 +228,7 @@ void StateReport::LookAtVote(const NodeState& state, absl::Duration now,
                        : StateEvent{LogLevel::kWarning, "not_voting", state.vote_problem, ""});
 }
 
-void StateReport::LookAtDamage(const NodeState& state, absl::Duration now,
-                               std::vector<StateEvent>& events) {
-  if (Tells(disk_error_, state.disk_error.ok() ? 0 : 1, now) && !state.disk_error.ok()) {
-    events.push_back({LogLevel::kError, "disk_error",
-                      absl::StrCat("background work has met an error of the disk, and tries "
-                                   "again; mend or replace it: ",
-                                   state.disk_error.message()),
-                      ""});
-  }
-  const bool has_lost = state.lost_value_count != 0;
-  if (Tells(lost_values_, has_lost ? 1 : 0, now) && has_lost) {
-    events.push_back({LogLevel::kWarning, "values_dropped",
-                      absl::StrCat("a clock was ahead, so ", state.lost_value_count,
-                                   " values were dropped before their time; repair fetches them"),
-                      ""});
-  }
+void StateReport::LookAtLostValues(const NodeState& state, std::vector<StateEvent>& events) {
   if (state.given_up_count > given_up_count_) {
     const uint64_t count = state.given_up_count - given_up_count_;
     events.push_back({LogLevel::kError, "values_lost",
@@ -298,22 +273,26 @@ void StateReport::LookAtRestore(const RestoredFile& restored, absl::Duration now
        ""});
 }
 
-void StateReport::LookAtStall(gossip::DiskState disk, absl::Duration now,
-                              std::vector<StateEvent>& events) {
-  if (!Tells(stall_, IsStalled(disk) ? static_cast<int>(disk) : 0, now)) return;
-  events.push_back(
-      IsStalled(disk)
-          ? StateEvent{LogLevel::kError, "disk_stalled",
-                       absl::StrCat("the disk ", InWords(disk), "; mend or replace it"), ""}
-          : StateEvent{LogLevel::kInfo, "disk_works", "the disk is fast again", ""});
-}
-
-void StateReport::LookAtClock(const std::string& problem, absl::Duration now,
-                              std::vector<StateEvent>& events) {
-  if (!Tells(clock_, problem.empty() ? 0 : 1, now)) return;
-  events.push_back(problem.empty() ? StateEvent{LogLevel::kInfo, "clock_right",
-                                                "nothing is wrong with the clock any more", ""}
-                                   : StateEvent{LogLevel::kError, "clock_wrong", problem, ""});
+void StateReport::LookAtConditions(const NodeState& state, absl::Duration now,
+                                   std::vector<StateEvent>& events) {
+  for (const gossip::ConditionTraits& row : gossip::ConditionTable()) {
+    const gossip::ConditionTraits::Events& told = row.events;
+    if (told.begin.empty()) continue;
+    // Kinds that share their events are one topic, so a change between them is no end.
+    const auto found = absl::c_find_if(state.conditions, [&told](const gossip::Condition& each) {
+      return TraitsOf(each.kind).events.begin == told.begin;
+    });
+    const bool holds = found != state.conditions.end();
+    if (!Tells(conditions_[told.begin], holds ? 1 + static_cast<int>(found->kind) : 0, now))
+      continue;
+    if (holds) {
+      const bool is_task = row.urgency == gossip::ConditionTraits::Urgency::kTask;
+      events.push_back(
+          {is_task ? LogLevel::kError : LogLevel::kWarning, told.begin, Describe(*found), ""});
+    } else if (!told.end.empty()) {
+      events.push_back({LogLevel::kInfo, told.end, std::string(told.end_text), ""});
+    }
+  }
 }
 
 }  // namespace slipstream::node

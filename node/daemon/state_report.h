@@ -14,8 +14,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "gossip/condition.h"
 #include "gossip/marks/audit.h"
-#include "gossip/marks/disk_state.h"
 #include "gossip/marks/ledger.h"
 #include "node/daemon/log.h"
 #include "node/files/restored_file.h"
@@ -30,18 +30,14 @@ struct NodeState {
   std::vector<Newcomer> newcomers;             // As ClusterView::newcomers.
   EpochView epoch;                             // As ClusterView::epoch.
   uint64_t failed_repair_count = 0;            // As RepairStats.
-  absl::Status space_error;                    // As Maintenance::space_error().
-  std::string clock_problem;                   // As Replica::ClockProblem().
   gossip::Doubt doubt = gossip::Doubt::kNone;  // As Ledger's.
   std::string vote_problem;                    // As Replica::VoteProblem().
   bool was_rolled_back = false;                // As Heartbeat's.
   uint64_t discarded_count = 0;                // As Discarder's.
   gossip::Faults::Report faults;
-  absl::optional<RestoredFile> restored = {};          // As RestoreWatch::report().
-  gossip::DiskState disk = gossip::DiskState::kSound;  // As DiskWatch::state().
-  absl::Status disk_error = {};                        // As DiskWatch::error().
-  uint64_t lost_value_count = 0;  // As LostValueStats::count of ClockTrust::lost().
-  uint64_t given_up_count = 0;    // As ClockTrust's.
+  absl::optional<RestoredFile> restored = {};      // As RestoreWatch::report().
+  std::vector<gossip::Condition> conditions = {};  // Of this node.
+  uint64_t given_up_count = 0;                     // As ClockTrust's.
 };
 
 struct StateEvent {
@@ -99,23 +95,19 @@ class StateReport {
                              std::vector<StateEvent>& events);
   void LookAtEpoch(const NodeState& state, absl::Duration now, std::vector<StateEvent>& events);
   void LookAtNewcomers(const NodeState& state, std::vector<StateEvent>& events);
-  void LookAtStall(gossip::DiskState disk, absl::Duration now, std::vector<StateEvent>& events);
-  void LookAtClock(const std::string& problem, absl::Duration now, std::vector<StateEvent>& events);
+  void LookAtConditions(const NodeState& state, absl::Duration now,
+                        std::vector<StateEvent>& events);
   void LookAtVote(const NodeState& state, absl::Duration now, std::vector<StateEvent>& events);
-  void LookAtDamage(const NodeState& state, absl::Duration now, std::vector<StateEvent>& events);
+  void LookAtLostValues(const NodeState& state, std::vector<StateEvent>& events);
   void LookAtFaults(const gossip::Faults::Report& faults, std::vector<StateEvent>& events);
   void LookAtRestore(const RestoredFile& restored, absl::Duration now,
                      std::vector<StateEvent>& events);
 
   bool has_looked_ = false;
-  std::map<std::string, Member> members_;  // By endpoint.
-  std::set<uint64_t> newcomer_ids_;        // Of the last look.
-  Topic disk_;
-  Topic stall_;
-  Topic disk_error_;
-  Topic lost_values_;
+  std::map<std::string, Member> members_;          // By endpoint.
+  std::set<uint64_t> newcomer_ids_;                // Of the last look.
+  std::map<absl::string_view, Topic> conditions_;  // By the event that tells of their beginning.
   uint64_t given_up_count_ = 0;
-  Topic clock_;
   Topic vote_;
   absl::optional<absl::Duration> first_look_at_;
   bool has_told_roll_back_ = false;

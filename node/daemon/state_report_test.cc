@@ -170,18 +170,19 @@ TEST_F(StateReportTest, TellsWhoseRecordsAreHeldBackAndUntilWhen) {
 }
 
 TEST_F(StateReportTest, TellsWhatIsWrongWithTheClock) {
-  EXPECT_THAT(Look({.clock_problem = "it is 8 h fast"}),
+  using Kind = gossip::Condition::Kind;
+  EXPECT_THAT(Look({.conditions = {{Kind::kClockWrong, "it is 8 h fast"}}}),
               ElementsAre("clock_wrong: it is 8 h fast"));
-  EXPECT_THAT(Look({.clock_problem = "it is 7 h fast"}), IsEmpty());
+  EXPECT_THAT(Look({.conditions = {{Kind::kClockWrong, "it is 7 h fast"}}}), IsEmpty());
+  EXPECT_THAT(Look({.conditions = {{Kind::kFutureVersions, "it was fast"}}}),
+              ElementsAre("clock_wrong: it was fast"));
   EXPECT_THAT(Look({}), ElementsAre("clock_right: nothing is wrong with the clock any more"));
 }
 
 TEST_F(StateReportTest, TellsWhenTheDiskIsFullAndWhenItHasRoom) {
-  const NodeState full{.space_error = absl::ResourceExhaustedError("no space for a segment")};
+  const NodeState full{.conditions = {{gossip::Condition::Kind::kDiskFull}}};
   EXPECT_THAT(Look({}), IsEmpty());
-  EXPECT_THAT(Look(full),
-              ElementsAre("disk_full: writes are refused, reads and deletes go on; free "
-                          "space, or delete keys: no space for a segment"));
+  EXPECT_THAT(Look(full), ElementsAre("disk_full: the disk of this node is full; give it room"));
   EXPECT_THAT(Look(full), IsEmpty());
   EXPECT_THAT(Look({}), ElementsAre("disk_has_room: there is space for the log again"));
 }

@@ -84,7 +84,7 @@ absl::Status CallRoll(const Service& service) {
       .key = kRollCallKey,
       .expires_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(now + kRollCallLife))};
   SLIP_ASSIGN_OR_RETURN(const storage::WriteResult written,
-                        service.Write({put}, storage::Atomicity::kEach));
+                        service.Write(/*caller=*/nullptr, {put}, storage::Atomicity::kEach));
   service.host->RunWhenDurable(written.lsn, [](const absl::Status&) {});  // Begins a flush.
   return absl::OkStatus();
 }
@@ -133,7 +133,7 @@ bool EdgeRecords::Store(const std::string& key, const v1::EdgeStatus& edge) {
     writes.push_back({.kind = storage::Mutation::Kind::kDelete, .key = twin_key});
   }
   const absl::StatusOr<storage::WriteResult> written =
-      service_.Write(writes, storage::Atomicity::kEach);
+      service_.Write(/*caller=*/nullptr, writes, storage::Atomicity::kEach);
   if (!written.ok()) return false;
   stored_[GuestIdOf(edge)] = {key, edge, written->versions.front()};
   service_.host->RunWhenDurable(written->lsn, [](const absl::Status&) {});  // Begins a flush.

@@ -1,10 +1,9 @@
 #include "node/edge/local_edge.h"
 
-#include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "node/mirror/local_side.h"
+#include "node/threads/disk_space.h"
 
 namespace slipstream::node {
 
@@ -39,9 +38,8 @@ void LocalEdge::Describe(v1::EdgeReport& report) const {
   report.set_disk_is_nearly_full(store.disk().troubles().is_disk_nearly_full ||
                                  store.disk().state() == gossip::DiskState::kFull);
   report.set_damaged_key_count(store.quarantine().last()->keys.size());
-  std::error_code unknown;
-  const std::filesystem::space_info space = std::filesystem::space(data_directory_, unknown);
-  if (!unknown) report.set_disk_free_bytes(space.available);
+  if (const absl::optional<DiskSpace> space = FindDiskSpace(*service_.replica, data_directory_))
+    report.set_disk_free_bytes(space->free_bytes);
 }
 
 }  // namespace slipstream::node

@@ -26,9 +26,13 @@
 #include "node/rpc/grpc_consistency.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
+#include "node/rpc/local_callers.h"
+#include "node/rpc/serving.h"
+#include "node/threads/real_clock.h"
 #include "node/tls/identity.h"
 #include "slipstream/v1/kv.grpc.pb.h"
 #include "slipstream/v1/kv.pb.h"
+#include "storage/io/caller.h"
 
 namespace slipstream::node {
 namespace {
@@ -74,6 +78,21 @@ HttpResponse ErrorIn(const Dialect& dialect, const absl::Status& error) {
   return response;
 }
 
+HttpResponse ErrorOfCall(const Dialect& dialect, const grpc::Status& status,
+                         const grpc::ClientContext& context) {
+  absl::Status cause = FromGrpcStatus(status, context);
+  // A client that has only closed its sending half reads this, and may try again.
+  if (storage::IsCallerGone(cause)) cause = absl::UnavailableError(cause.message());
+  HttpResponse error = ErrorIn(dialect, cause);
+  for (const auto& [name, value] : context.GetServerTrailingMetadata()) {
+    if (name == kTokenMetadata)
+      error.headers["Slipstream-Token"].assign(value.begin(), value.end());
+    if (name == kVersionMetadata)
+      error.headers["Slipstream-Version"].assign(value.begin(), value.end());
+  }
+  return error;
+}
+
 // Joins responses of `reader` into `page`, until the list ends or the page is full.
 grpc::Status ReadPage(grpc::ClientReader<v1::ListResponse>& reader, grpc::ClientContext& context,
                       v1::ListResponse& page) {
@@ -99,9 +118,10 @@ grpc::Status ReadPage(grpc::ClientReader<v1::ListResponse>& reader, grpc::Client
 
 bool Gateway::Covers(const HttpRequest& request) { return DialectOf(request) != nullptr; }
 
-void Gateway::Attach(std::shared_ptr<grpc::Channel> channel) {
+void Gateway::Attach(std::shared_ptr<grpc::Channel> channel, const Serving* serving) {
   absl::MutexLock lock(&mutex_);
   channel_ = std::move(channel);
+  serving_ = serving;
   attached_ = absl::OkStatus();
 }
 
@@ -122,16 +142,24 @@ void Gateway::Answer(HttpRequest request, const HttpReply& reply) {
 absl::Status Gateway::Submit(const Dialect& dialect, HttpRequest request, const HttpReply& reply) {
   SLIP_RETURN_IF_ERROR(CheckCertificate(request));
   Lane& lane = absl::StartsWith(request.path, "/slipstream.v1.AdminService/") ? admin_ : keys_;
+  // The service would refuse it too, but all workers may be waiting for the disk.
+  if (&lane == &keys_) SLIP_RETURN_IF_ERROR(CheckDuty(gossip::Duty::kRead));
   SLIP_ASSIGN_OR_RETURN(CallGate::Ticket ticket, lane.gate.Enter());
   SLIP_RETURN_IF_ERROR(ticket.AddBytes(request.body.size()));
-  return lane.workers.Submit(
-      [this, &dialect, request = std::move(request), reply, ticket = std::move(ticket)] {
-        absl::StatusOr<HttpResponse> response = Forward(dialect, request);
-        reply(response.ok() ? *std::move(response) : ErrorIn(dialect, response.status()));
-      });
+  return lane.workers.Submit([this, &dialect, request = std::move(request), reply,
+                              ticket = std::move(ticket), came_at = SteadyNow()] {
+    absl::StatusOr<HttpResponse> response = Forward(dialect, request, came_at);
+    reply(response.ok() ? *std::move(response) : ErrorIn(dialect, response.status()));
+  });
 }
 
-absl::StatusOr<HttpResponse> Gateway::Forward(const Dialect& dialect, const HttpRequest& request) {
+absl::Status Gateway::CheckDuty(gossip::Duty duty) {
+  absl::ReaderMutexLock lock(&mutex_);
+  return attached_.ok() ? serving_->replica->CheckDuty(duty) : absl::OkStatus();
+}
+
+absl::StatusOr<HttpResponse> Gateway::Forward(const Dialect& dialect, const HttpRequest& request,
+                                              absl::Duration came_at) {
   SLIP_RETURN_IF_ERROR(CheckHeaders(request));
   SLIP_ASSIGN_OR_RETURN(const GrpcCall call, dialect.ToCall(request));
   grpc::CompletionQueue queue;
@@ -146,9 +174,15 @@ absl::StatusOr<HttpResponse> Gateway::Forward(const Dialect& dialect, const Http
   const std::unique_ptr<Message> response = NewMessage(call.method->output_type());
   grpc::Status status;
   std::unique_ptr<grpc::ClientReader<v1::ListResponse>> list_reader;
+  std::shared_ptr<LocalCallers> callers;
+  uint64_t caller_id = 0;
   {
     absl::ReaderMutexLock lock(&mutex_);
     SLIP_RETURN_IF_ERROR(attached_);
+    callers = serving_->callers->local();
+    caller_id = callers->Add(context, [&request, came_at, service = serving_->service] {
+      return service->DistrustsHalfClose(SteadyNow() - came_at) && request.has_hung_up();
+    });
     if (const auto* list = DynamicCastToGenerated<v1::ListRequest>(call.request.get())) {
       list_reader = v1::KvService::Stub(channel_).List(&context, *list);
     } else {
@@ -167,15 +201,8 @@ absl::StatusOr<HttpResponse> Gateway::Forward(const Dialect& dialect, const Http
     bool ok = false;
     SLIP_CHECK(queue.Next(&tag, &ok));
   }
-  if (status.ok()) return dialect.ToAnswer(request, *response);
-  HttpResponse error = ErrorIn(dialect, FromGrpcStatus(status, context));
-  for (const auto& [name, value] : context.GetServerTrailingMetadata()) {
-    if (name == kTokenMetadata)
-      error.headers["Slipstream-Token"].assign(value.begin(), value.end());
-    if (name == kVersionMetadata)
-      error.headers["Slipstream-Version"].assign(value.begin(), value.end());
-  }
-  return error;
+  callers->Remove(caller_id);
+  return status.ok() ? dialect.ToAnswer(request, *response) : ErrorOfCall(dialect, status, context);
 }
 
 void Gateway::Detach() {

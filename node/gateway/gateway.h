@@ -9,6 +9,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
+#include "gossip/condition.h"
 #include "node/http/http_message.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/worker_pool.h"
@@ -20,6 +22,7 @@ class Channel;
 namespace slipstream::node {
 
 class Dialect;
+struct Serving;
 
 // Thread-safe, but for Stop.
 class Gateway {
@@ -30,8 +33,10 @@ class Gateway {
   // Returns whether `request` is for a gateway to answer.
   static bool Covers(const HttpRequest& request);
 
-  // Makes its calls on `channel` from now on; until then the node is said to be starting.
-  void Attach(std::shared_ptr<grpc::Channel> channel) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Makes its calls on `channel` from now on; until then the node is said to be starting. `serving`
+  // is what answers there, and must live until Detach has returned.
+  void Attach(std::shared_ptr<grpc::Channel> channel, const Serving* serving)
+      ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Answers a request that it covers: a refusal at once, all else from another thread.
   void Answer(HttpRequest request, const HttpReply& reply);
@@ -49,14 +54,17 @@ class Gateway {
   };
 
   absl::Status Submit(const Dialect& dialect, HttpRequest request, const HttpReply& reply);
-  // Makes the call that `request` stands for, and waits for its end.
-  absl::StatusOr<HttpResponse> Forward(const Dialect& dialect, const HttpRequest& request)
-      ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Status CheckDuty(gossip::Duty duty) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Makes the call that `request` stands for, and waits for its end. `came_at` is of the steady
+  // clock.
+  absl::StatusOr<HttpResponse> Forward(const Dialect& dialect, const HttpRequest& request,
+                                       absl::Duration came_at) ABSL_LOCKS_EXCLUDED(mutex_);
 
   absl::Mutex mutex_;  // Shared while a call begins: gRPC crashes if the server has gone by then.
   absl::Status attached_ ABSL_GUARDED_BY(mutex_) =
       absl::UnavailableError("the node is starting: it reads its log");
   std::shared_ptr<grpc::Channel> channel_ ABSL_GUARDED_BY(mutex_);
+  const Serving* serving_ ABSL_GUARDED_BY(mutex_) = nullptr;
   Lane keys_{CallGate(kKeyCalls), WorkerPool({.thread_count = 16})};
   Lane admin_{CallGate(kAdminCalls), WorkerPool({.thread_count = 4})};
 };

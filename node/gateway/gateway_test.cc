@@ -31,7 +31,7 @@ TEST(GatewayTest, FollowsTheNodeFromItsStartToItsEnd) {
   EXPECT_THAT(Ask(gateway, kPut).body, HasSubstr("starting"));
   {
     TestServer server;
-    gateway.Attach(server.server().OpenLocalChannel());
+    gateway.Attach(server.server().OpenLocalChannel(), &server.server().serving());
     EXPECT_EQ(Ask(gateway, kPut).status, 200);
     EXPECT_EQ(server.Get("key")->value(), "value");
     gateway.Detach();
@@ -42,7 +42,7 @@ TEST(GatewayTest, FollowsTheNodeFromItsStartToItsEnd) {
 TEST(GatewayTest, ClientsBeyondTheLimitAreToldWhenToComeBackAndOperatorsGetIn) {
   TestServer server;
   Gateway gateway;
-  gateway.Attach(server.server().OpenLocalChannel());
+  gateway.Attach(server.server().OpenLocalChannel(), &server.server().serving());
   absl::Notification may_end;
   std::atomic<size_t> written_count = 0;
   for (size_t i = 0; i < Gateway::kKeyCalls.calls_max; ++i) {

@@ -195,6 +195,14 @@ HttpResponse AnswerWith(const v1::Version& version, const std::string& token,
   return answer;
 }
 
+template <typename Response>
+HttpResponse AnswerWrite(const Response& response, const v1::Version& version,
+                         uint64_t expires_at_ms = 0) {
+  HttpResponse answer = AnswerWith(version, response.token(), expires_at_ms);
+  if (!response.superseded().empty()) answer.headers["Slipstream-Superseded"] = "true";
+  return answer;
+}
+
 HttpResponse WrongMethod(const HttpRequest& request, const char* allowed, const char* advice) {
   return {.status = 405,
           .body = absl::StrCat(RouteOf(request), " takes ", allowed, ", not ", request.method,
@@ -260,19 +268,19 @@ absl::StatusOr<GrpcCall> KeyDialect::ToCall(const HttpRequest& request) const {
 HttpResponse KeyDialect::ToAnswer(const HttpRequest& request,
                                   const google::protobuf::Message& response) const {
   if (const auto* put = DynamicCastToGenerated<v1::PutResponse>(&response)) {
-    return AnswerWith(put->version(), put->token());
+    return AnswerWrite(*put, put->version());
   }
   if (const auto* deleted = DynamicCastToGenerated<v1::DeleteResponse>(&response)) {
-    return AnswerWith(deleted->version(), deleted->token());
+    return AnswerWrite(*deleted, deleted->version());
   }
   if (const auto* written = DynamicCastToGenerated<v1::TransactResponse>(&response)) {
-    return AnswerWith(written->versions(0), written->token());
+    return AnswerWrite(*written, written->versions(0));
   }
   if (const auto* touched = DynamicCastToGenerated<v1::TouchResponse>(&response)) {
-    return AnswerWith(touched->version(), touched->token(), touched->expires_at_ms());
+    return AnswerWrite(*touched, touched->version(), touched->expires_at_ms());
   }
   if (const auto* sum = DynamicCastToGenerated<v1::IncrementResponse>(&response)) {
-    HttpResponse answer = AnswerWith(sum->version(), sum->token(), sum->expires_at_ms());
+    HttpResponse answer = AnswerWrite(*sum, sum->version(), sum->expires_at_ms());
     answer.body = absl::StrCat(sum->value(), "\n");
     return answer;
   }

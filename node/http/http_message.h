@@ -22,7 +22,8 @@ struct HttpRequest {
   std::map<std::string, std::string> headers;
   std::string body;
   bool is_from_loopback = false;
-  bool has_hung_up = false;  // The client has closed its sending half, at least. False for a GET.
+  // Says on any thread whether the client has closed its sending half by now, at least.
+  std::function<bool()> has_hung_up = [] { return false; };
   // With TLS: who asks, or why that is not known.
   absl::optional<absl::StatusOr<Identity>> client;
 

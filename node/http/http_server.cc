@@ -14,6 +14,8 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -245,6 +247,8 @@ class HttpServer::Loop {
     bool is_owed_reply = false;              // Then it stays: its request would go with it.
     absl::optional<ShownCertificate> shown;  // None before the handshake is over.
     bool is_stranger = true;
+    // Shared with its request, which may outlive it.
+    std::shared_ptr<std::atomic<bool>> is_closed = std::make_shared<std::atomic<bool>>();
 
     size_t unsent_bytes() const { return evbuffer_get_length(bufferevent_get_output(stream)); }
   };
@@ -355,6 +359,7 @@ class HttpServer::Loop {
   static void OnClosed(evhttp_connection* closed, void* loop_pointer) {
     Loop& loop = *static_cast<Loop*>(loop_pointer);
     Connection& connection = loop.connections_.at(closed);
+    *connection.is_closed = true;
     evbuffer_remove_cb(bufferevent_get_input(connection.stream), OnInput, &connection);
     if (loop.sessions_.has_value()) EndSession(bufferevent_openssl_get_ssl(connection.stream));
     loop.connections_.erase(closed);
@@ -374,7 +379,9 @@ class HttpServer::Loop {
            {.status = 400, .body = absl::StrCat(why, "\n"), .headers = {{"Connection", "close"}}}});
     }
     plain.is_from_loopback = IsLoopback(RemoteAddressOf(bufferevent_getfd(connection.stream)));
-    plain.has_hung_up = plain.method != "GET" && HasHungUp(bufferevent_getfd(connection.stream));
+    // The flag comes last, as the descriptor of a closed connection may be another's by then.
+    plain.has_hung_up = [fd = bufferevent_getfd(connection.stream),
+                         is_closed = connection.is_closed] { return HasHungUp(fd) || *is_closed; };
     if (loop.sessions_.has_value()) {
       SLIP_CHECK(connection.shown.has_value());
       plain.client.emplace(loop.Identify(*connection.shown));

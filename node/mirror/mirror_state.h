@@ -14,6 +14,7 @@
 #include "absl/types/optional.h"
 #include "base/random.h"
 #include "base/version.h"
+#include "gossip/clock_check.h"
 #include "node/mirror/anchor.h"
 #include "node/mirror/callbacks.h"
 #include "node/mirror/comparison.h"
@@ -44,7 +45,7 @@ struct MirrorOptions {
   absl::Duration refusal_pause_max = absl::Minutes(5);  // Likewise, if it was refused.
   // Between two roots for the report, unless a download has changed.
   absl::Duration root_interval = absl::Seconds(30);
-  absl::Duration clock_skew_max = absl::Seconds(60);
+  absl::Duration clock_skew_max = gossip::kClockSkewMax;
 };
 
 // What a mirror needs of the process that it runs in. It is called on the executor.

@@ -33,13 +33,10 @@ ShardSurvey::Ask AskWhenDurable(const Serving* serving) {
 }  // namespace
 
 struct Page::Node {
-  Node(const Serving* serving, const Maintenance* maintenance)
-      : serving(serving),
-        maintenance(maintenance),
-        survey(serving->replica, AskWhenDurable(serving), kSurveyPause) {}
+  explicit Node(const Serving* serving)
+      : serving(serving), survey(serving->replica, AskWhenDurable(serving), kSurveyPause) {}
 
   const Serving* const serving;
-  const Maintenance* const maintenance;
   ShardSurvey survey;
 };
 
@@ -47,9 +44,9 @@ Page::Page() : html_(PageHtml()) {}
 
 Page::~Page() = default;
 
-void Page::Attach(const Serving* serving, const Maintenance* maintenance) {
+void Page::Attach(const Serving* serving) {
   absl::MutexLock lock(&mutex_);
-  node_ = std::make_unique<Node>(serving, maintenance);
+  node_ = std::make_unique<Node>(serving);
   leaving_ = false;
 }
 
@@ -67,7 +64,7 @@ std::string Page::State() {
   if (leaving_) return StateOfLeavingNode();
   const absl::optional<Survey> survey = node_ == nullptr ? absl::nullopt : node_->survey.Read();
   if (!survey.has_value()) return StateOfStartingNode();
-  return StateOfServingNode(*node_->serving, *node_->maintenance, *survey);
+  return StateOfServingNode(*node_->serving, *survey);
 }
 
 }  // namespace slipstream::node

@@ -10,7 +10,6 @@
 #include "absl/synchronization/mutex.h"
 #include "node/http/http_message.h"
 #include "node/rpc/serving.h"
-#include "node/threads/maintenance.h"
 
 namespace slipstream::node {
 
@@ -22,7 +21,7 @@ class Page {
   ~Page();
 
   // The node serves from now on. Both must live until Detach has returned.
-  void Attach(const Serving* serving, const Maintenance* maintenance) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Attach(const Serving* serving) ABSL_LOCKS_EXCLUDED(mutex_);
   // The node was told to leave.
   void Detach() ABSL_LOCKS_EXCLUDED(mutex_);
 

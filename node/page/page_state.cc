@@ -5,12 +5,12 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <filesystem>
 #include <fstream>
-#include <system_error>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
@@ -18,6 +18,7 @@
 #include "base/duration_histogram.h"
 #include "base/error_reason.h"
 #include "base/program_version.h"
+#include "gossip/condition.h"
 #include "gossip/contact.h"
 #include "merkle/tree.h"
 #include "nlohmann/json.hpp"
@@ -29,9 +30,11 @@
 #include "node/redis/port/port.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
+#include "node/report/condition_board.h"
 #include "node/report/epoch_status.h"
 #include "node/report/redis_report.h"
 #include "node/store/key_totals.h"
+#include "node/threads/disk_space.h"
 #include "node/threads/real_clock.h"
 #include "slipstream/v1/admin.pb.h"
 #include "storage/engine.h"
@@ -119,22 +122,17 @@ Json MemberJson(const Survey::Member& member) {
           {"repair", RepairJson(member.repair)}};
 }
 
-std::vector<std::string> Problems(const Serving& serving, const ClusterView& cluster,
-                                  const Maintenance& maintenance,
-                                  const storage::EngineStats& stats) {
-  Replica& replica = *serving.replica;
+std::vector<std::string> Problems(const Serving& serving, const ClusterView& cluster) {
   std::vector<std::string> problems;
-  if (const absl::Status engine = replica.engine().status(); !engine.ok()) {
-    problems.push_back(absl::StrCat("This node takes no writes any more: ", engine.message()));
-  }
-  if (const absl::Status space = maintenance.space_error(); !space.ok()) {
-    problems.push_back(absl::StrCat("The disk is full, so puts are refused: ", space.message()));
-  }
-  if (const std::string clock = replica.ClockProblem(WallNow()); !clock.empty()) {
-    problems.push_back(absl::StrCat("Check the clock: ", clock));
-  }
-  if (stats.damaged_key_count > 0) {
-    problems.push_back(absl::StrCat("Damaged keys, not healed yet: ", stats.damaged_key_count));
+  const NodeConditions found = serving.conditions->Look();
+  for (const gossip::Condition& each : found.own.conditions) {
+    std::string text = Describe(each);
+    if (TraitsOf(each.kind).urgency != gossip::ConditionTraits::Urgency::kTask ||
+        absl::c_linear_search(cluster.epoch.problems, text)) {
+      continue;
+    }
+    text[0] = absl::ascii_toupper(text[0]);
+    problems.push_back(std::move(text));
   }
   for (const std::string& problem : cluster.epoch.problems) {
     problems.push_back(absl::StrCat("Check the members: ", problem));
@@ -193,14 +191,13 @@ Json MemoryJson(Replica& replica, const storage::EngineStats& stats) {
           {"resident_bytes", ResidentBytes()}};
 }
 
-Json DiskJson(const std::string& directory, const storage::EngineStats& stats) {
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(directory, error);
+Json DiskJson(const Serving& serving, const storage::EngineStats& stats) {
+  const absl::optional<DiskSpace> space = FindDiskSpace(*serving.replica, serving.data_directory);
   return {{"log_bytes", stats.log_bytes},
           {"dead_bytes", stats.dead_bytes},
           {"index_bytes", stats.run_bytes + stats.key_index_bytes},
-          {"free_bytes", error ? Json() : Json(space.available)},
-          {"size_bytes", error ? Json() : Json(space.capacity)}};
+          {"free_bytes", space.has_value() ? Json(space->free_bytes) : Json()},
+          {"size_bytes", space.has_value() ? Json(space->disk_bytes) : Json()}};
 }
 
 // Without their problems, which name keys.
@@ -266,8 +263,7 @@ Json RedisJson(const Serving& serving) {
 
 std::string StateOfStartingNode() { return R"({"phase":"starting"})"; }
 
-std::string StateOfServingNode(const Serving& serving, const Maintenance& maintenance,
-                               const Survey& survey) {
+std::string StateOfServingNode(const Serving& serving, const Survey& survey) {
   Replica& replica = *serving.replica;
   const storage::EngineStats stats = replica.engine().stats();
   const KeyTotals keys = TotalsOf(replica.store(), stats);
@@ -291,7 +287,7 @@ std::string StateOfServingNode(const Serving& serving, const Maintenance& mainte
       {"expired_count", keys.expired_count},
       {"settling", survey.settling},
       {"patience_ms", absl::ToInt64Milliseconds(survey.patience)},
-      {"problems", Problems(serving, cluster, maintenance, stats)},
+      {"problems", Problems(serving, cluster)},
       {"seat", SeatJson(cluster.epoch.role, cluster.epoch.phase)},
       {"leader", cluster.epoch.leader},
       {"collection", CollectionJson(ReportCollection(replica, cluster.epoch, stats))},
@@ -306,7 +302,7 @@ std::string StateOfServingNode(const Serving& serving, const Maintenance& mainte
         {"sent_count", repair.sent_record_count}}},
       {"traffic", TrafficJson(serving, repair)},
       {"memory", MemoryJson(replica, stats)},
-      {"disk", DiskJson(serving.data_directory, stats)}};
+      {"disk", DiskJson(serving, stats)}};
   // Names and errors of others may be any bytes.
   return state.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

@@ -7,15 +7,13 @@
 
 #include "node/page/shard_survey.h"
 #include "node/rpc/serving.h"
-#include "node/threads/maintenance.h"
 
 namespace slipstream::node {
 
 // The state of a node that has not read its log yet, of one that serves, and of one that was told
 // to leave.
 std::string StateOfStartingNode();
-std::string StateOfServingNode(const Serving& serving, const Maintenance& maintenance,
-                               const Survey& survey);
+std::string StateOfServingNode(const Serving& serving, const Survey& survey);
 std::string StateOfLeavingNode();
 
 }  // namespace slipstream::node

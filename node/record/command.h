@@ -16,6 +16,7 @@
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/marks/token.h"
+#include "storage/io/caller.h"
 #include "storage/precondition.h"
 
 namespace slipstream::node {
@@ -45,6 +46,9 @@ struct Command {
 
   // For a put, beside `ttl` and before it. A leader older than 0.4.0 goes by `ttl`.
   uint64_t expires_at_ms = 0;
+  // Who waits for it on this node, and must outlive it; null: nobody can leave. It does not travel.
+  const storage::Caller* caller = nullptr;
+
   // The remaining fields are for level SERIAL.
   gossip::Token token = {};
   absl::Duration timeout = {};

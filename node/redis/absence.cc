@@ -68,8 +68,9 @@ bool ReachesMember(const ClusterView& cluster) {
 }
 
 bool OffersPort(const MemberState& member) {
-  return !member.self && member.reachable && member.disk == gossip::DiskState::kSound &&
-         member.summary.has_value() && member.summary->redis_rules_crc != 0;
+  return !member.self && member.reachable && member.summary.has_value() &&
+         member.summary->redis_rules_crc != 0 &&
+         gossip::CanRelieve(member.conditions, gossip::Duty::kTakePinnedClients);
 }
 
 bool CanTakeOver(const MemberState& member) {

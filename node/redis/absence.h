@@ -18,7 +18,7 @@
 namespace slipstream::node::redis {
 
 bool ReachesMember(const ClusterView& cluster);
-// Whether `member` is another node, in reach, with a Redis port and a sound disk.
+// Whether `member` is another node, in reach, with a Redis port and no condition that bars it.
 bool OffersPort(const MemberState& member);
 // Whether `member` could serve this node's Redis clients.
 bool CanTakeOver(const MemberState& member);

@@ -24,10 +24,12 @@ constexpr size_t kLaterRecordsMax = 4 * kLaterRequestsMax;
 }  // namespace
 
 Conversation::Conversation(PortParts* parts, const PostToLoop* post, ClientState client,
-                           Identify identify, std::function<void()> on_turn_end)
+                           Identify identify, std::function<bool()> has_hung_up,
+                           std::function<void()> on_turn_end)
     : parts_(*parts),
       post_(*post),
       identify_(std::move(identify)),
+      has_hung_up_(std::move(has_hung_up)),
       on_turn_end_(std::move(on_turn_end)),
       client_(std::move(client)),
       may_have_sessions_(parts->shared.rules->MayHaveSessions("")),
@@ -47,7 +49,7 @@ void Conversation::RunTurn() {
     const bool was_known = client_.user.has_value();
     if (!Authenticate() && was_known) client_.has_quit = true;
   }
-  turn_ = std::make_unique<Turn>(&parts_, &post_, &context_, &replies_);
+  turn_ = std::make_unique<Turn>(&parts_, &post_, &context_, &replies_, &has_hung_up_);
   Continue();
 }
 

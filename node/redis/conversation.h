@@ -27,9 +27,10 @@ namespace slipstream::node::redis {
 // Not thread-safe; owned by a Connection. While it is busy, it must be neither used nor destroyed.
 class Conversation {
  public:
+  // `has_hung_up` says on any thread whether the client has closed its sending half, at least.
   // `on_turn_end` runs on the loop of `post` when it is no longer busy.
   Conversation(PortParts* parts, const PostToLoop* post, ClientState client, Identify identify,
-               std::function<void()> on_turn_end);
+               std::function<bool()> has_hung_up, std::function<void()> on_turn_end);
 
   // Only while it needs input.
   void Append(absl::string_view bytes);
@@ -76,6 +77,7 @@ class Conversation {
   PortParts& parts_;
   const PostToLoop& post_;
   const Identify identify_;
+  const std::function<bool()> has_hung_up_;
   const std::function<void()> on_turn_end_;
   ClientState client_;
   absl::Status why_stranger_;

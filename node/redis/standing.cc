@@ -11,12 +11,6 @@ namespace slipstream::node::redis {
 namespace {
 
 constexpr absl::Duration kStandingLife = absl::Milliseconds(50);
-constexpr absl::Duration kClockDistanceMax = absl::Minutes(1);
-
-bool HasSameClock(const MemberState& member) {
-  return !member.self && member.reachable &&
-         absl::AbsDuration(member.clock_ahead.value_or(absl::ZeroDuration())) <= kClockDistanceMax;
-}
 
 bool MayHaveMore(const MemberState& member) {
   // A node that starts does not know the phases at first, and its admission begins a new epoch.
@@ -33,34 +27,34 @@ absl::Status Standing::Check(const Service& service, absl::Time now) {
   if (service.replica->store().floors().is_stale()) return gossip::StaleError();
   if (absl::AbsDuration(now - absl::FromUnixMillis(passed_at_ms)) < kStandingLife)
     return absl::OkStatus();
-  if (const absl::string_view why = WhyToYield(service, now); !why.empty())
-    return Refusal(absl::StrCat("LOADING this node is not ready, as ", why));
+  gossip::Fitness fitness = service.replica->FitnessAt(now);
+  Complete(service, fitness);
+  if (const absl::Status own = check_certificate ? check_certificate(now) : absl::OkStatus();
+      !own.ok() && service.replica->has_peers()) {
+    fitness.conditions.push_back(
+        {gossip::Condition::Kind::kCertificateInvalid, "its certificate does not count"});
+  }
+  if (const gossip::Condition* const why = fitness.Obstacle(gossip::Duty::kTakePinnedClients))
+    return Refusal(absl::StrCat("LOADING ", Describe(*why)));
   passed_at_ms = absl::ToUnixMillis(now);
   absence.NoteServing();
   return absl::OkStatus();
 }
 
-absl::string_view Standing::WhyToYield(const Service& service, absl::Time now) {
-  Replica& replica = *service.replica;
+void Standing::Complete(const Service& service, gossip::Fitness& fitness) {
+  using Kind = gossip::Condition::Kind;
   const bool is_behind = absence.Look(service, steady_now());
-  if (!replica.has_peers()) return "";
-  const std::shared_ptr<const ClusterView> cluster = replica.view();
+  const std::shared_ptr<const ClusterView> cluster = service.replica->view();
+  // Redis clients need only one node, which may be a non-voter, but must have a port.
+  fitness.relieved.Set(gossip::Duty::kTakePinnedClients,
+                       absl::c_any_of(cluster->members, CanTakeOver));
+  if (!service.replica->has_peers()) return;
   const bool is_arriving = !cluster->awaited.empty();
-  // The verdict of the voters holds while too few of them are left to repeat it.
-  has_wrong_clock = !replica.CheckClock(now).ok() ||
-                    (has_wrong_clock && absl::c_none_of(cluster->members, HasSameClock));
-
-  // In these two cases it cannot know whether it is the last one.
-  if (check_certificate && !check_certificate(now).ok()) return "its certificate does not count";
-  if (is_arriving && !ReachesMember(*cluster))
-    return "it has just started, and looks for its peers";
-  if (is_behind || (is_arriving && absl::c_any_of(cluster->members, MayHaveMore)))
-    return "it is catching up";
-  if (absl::c_none_of(cluster->members, CanTakeOver)) return "";
-  if (!replica.engine().status().ok()) return "its storage has a fault";
-  if (replica.stands_aside() || replica.store().disk().state() == gossip::DiskState::kFull)
-    return "its disk is full or slow";
-  return has_wrong_clock ? "its clock is wrong" : "";
+  if (is_arriving && !ReachesMember(*cluster)) {
+    fitness.conditions.push_back({Kind::kLookingForPeers});
+  } else if (is_behind || (is_arriving && absl::c_any_of(cluster->members, MayHaveMore))) {
+    fitness.conditions.push_back({Kind::kCatchingUp});
+  }
 }
 
 }  // namespace slipstream::node::redis

@@ -40,11 +40,13 @@ bool CanConflict(const Plan& plan) {
 
 }  // namespace
 
-Turn::Turn(PortParts* parts, const PostToLoop* post, UpdateContext* context, std::string* replies)
+Turn::Turn(PortParts* parts, const PostToLoop* post, UpdateContext* context, std::string* replies,
+           const std::function<bool()>* has_hung_up)
     : parts_(*parts),
       post_(*post),
       replies_(*replies),
       context_(*context),
+      has_hung_up_(*has_hung_up),
       memory_(parts->gate),
       began_at_(parts->shared.Now()),
       admission_(parts->standing.Check(*parts->shared.service, began_at_)),
@@ -177,12 +179,18 @@ void Turn::EndReply(absl::string_view command, const absl::Status& status, size_
     Reply reply(&replies_, Protocol::kResp2, begin);
     Conclude(status, reply, queued_count);
     parts_.shared.NoteRefusal(command, status);
-    needs_other_node_ = needs_other_node_ || NeedsOtherNode(status);
+    needs_other_node_ = needs_other_node_ || NeedsOtherNode(status) || is_gone();
   }
   counts.command_count.fetch_add(1, std::memory_order_relaxed);
   if (!status.ok() || replies_[begin] == '-') ++counts.error_count;
   memory_.EndCommand(replies_.size() - begin);
   ended_.push_back({replies_.size(), queued_count, std::exchange(current_, {})});
+}
+
+// A turn takes no further command after kTurnTimeMax, so its age is about that of its last command.
+bool Turn::is_gone() const {
+  const Shared& shared = parts_.shared;
+  return shared.service->DistrustsHalfClose(shared.Now() - began_at_) && has_hung_up_();
 }
 
 bool Turn::is_full() const {

@@ -38,7 +38,8 @@ struct Plan {
 class Turn final : private Client {
  public:
   // It appends to `replies`. All must outlive it.
-  Turn(PortParts* parts, const PostToLoop* post, UpdateContext* context, std::string* replies);
+  Turn(PortParts* parts, const PostToLoop* post, UpdateContext* context, std::string* replies,
+       const std::function<bool()>* has_hung_up);
   ~Turn() override;
 
   // Why the node takes no commands now, if so. Errors as Standing::Check and CallGate::Enter.
@@ -65,7 +66,7 @@ class Turn final : private Client {
   // an error, that takes its place. `queued_count` as in Conclude.
   void EndReply(absl::string_view command, const absl::Status& status, size_t queued_count = 0);
   bool is_full() const;
-  // Whether a reply says that this node serves nobody.
+  // Whether a reply says that this node serves nobody, or no longer this client.
   bool needs_other_node() const { return needs_other_node_; }
 
   // Whether the replies may leave without Await.
@@ -117,7 +118,7 @@ class Turn final : private Client {
   // Unlimited, as a key's grant also covers the further records of a session.
   const Grants& grants() const override { return grants_; }
   absl::Time deadline() const override { return absl::InfiniteFuture(); }
-  bool is_gone() const override { return false; }
+  bool is_gone() const override;
   // Each connection has its own text for replies.
   std::string connection() const override { return absl::StrCat(absl::Hex(&replies_)); }
   // TurnMemory counts what is large.
@@ -133,6 +134,7 @@ class Turn final : private Client {
   const PostToLoop& post_;
   std::string& replies_;
   UpdateContext& context_;
+  const std::function<bool()>& has_hung_up_;
   TurnMemory memory_;
   const absl::Time began_at_;
   absl::Status admission_;

@@ -82,7 +82,7 @@ struct ClusterView {
   // This node's heartbeat, without the fields that HeartbeatExchange::Own reads from the store.
   gossip::Heartbeat heartbeat = {.progress = gossip::EpochProgress()};
   std::vector<gossip::NodeId> repairs_with;
-  bool is_dispensable = false;  // As gossip::IsDispensable.
+  gossip::Duties relieved = {};  // As gossip::FindRelief.
   ReadSources read_sources = {};
   // As PeerMarks::CommonProtocol and OldestProtocol.
   absl::optional<gossip::Protocol> common_protocol = {};

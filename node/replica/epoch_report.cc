@@ -209,7 +209,7 @@ EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
 void ReportSeat(const ProtocolState& state, const gossip::Member& member,
                 MemberState& member_state) {
   member_state.role = member.role;
-  member_state.disk = gossip::DiskOf(member, state.peer_marks);
+  member_state.conditions = gossip::ConditionsOf(member, state.peer_marks);
   const gossip::Seat* const seat = state.epoch.Find(member.seat);
   if (seat == nullptr) return;
   member_state.member_name = seat->name;

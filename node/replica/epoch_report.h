@@ -23,10 +23,10 @@ EpochView ReportEpoch(const ProtocolState& state, const Seating& seating,
 void ReportSeat(const ProtocolState& state, const gossip::Member& member,
                 MemberState& member_state);
 
-// Adds what is wrong with the members' machines to `view`, which has its members. `clock_error` is
-// as gossip::OwnClockError, and `wall` the time of this node's clock.
-void ReportTroubles(const ProtocolState& state, const Pusher& pusher, absl::Duration clock_error,
-                    absl::Time wall, ClusterView& view);
+// Completes the conditions of the members in `view`, and tells of them in its sentences. `wall` is
+// the time of this node's clock.
+void ReportTroubles(const ProtocolState& state, const Pusher& pusher, absl::Time wall,
+                    ClusterView& view);
 
 }  // namespace slipstream::node
 

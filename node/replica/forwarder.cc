@@ -82,9 +82,13 @@ void Forwarder::Advance(absl::Time now, gossip::Answers& answers) {
 bool Forwarder::Dispatch(Pending& pending, const ClusterView& view, absl::Time now) {
   const gossip::SerialRoute& route = view.serial_route;
   const bool is_own = route.next == state_.store.engine().node_id();
+  const storage::Caller* const caller = pending.command->caller;
   const bool may_soon_pass = view.is_forming || view.is_changing;
   if (!view.removal.ok()) {
     End(pending, view.removal);
+  } else if (caller != nullptr && caller->is_gone()) {
+    // The leader cannot ask the caller, so the command is checked when it leaves.
+    End(pending, NotServed(storage::CallerGoneError().message()));
   } else if (route.kind == RouteKind::kRefused && (!may_soon_pass || now >= pending.deadline)) {
     End(pending, route.refusal);
   } else if (now >= pending.deadline) {
@@ -146,6 +150,7 @@ void Forwarder::Send(std::list<Batch>::iterator batch, absl::Time now) {
     const absl::Duration left = pending.deadline - now;
     command.timeout = std::max(left / 2, left - 2 * member.round_trip - 10 * kPause);
     ++command.hop_count;
+    command.caller = nullptr;
     longest = std::max(longest, left);
   }
   batch->conversation.Call(RouteTo(member, longest, /*release_lsn=*/0), std::move(request),

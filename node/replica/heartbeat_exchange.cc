@@ -8,6 +8,8 @@
 #include "gossip/marks/features.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/peer_marks.h"
+#include "gossip/marks/told_conditions.h"
+#include "node/record/record_check.h"
 
 namespace slipstream::node {
 namespace {
@@ -23,6 +25,14 @@ bool IsBetweenLeaders(const ProtocolState& state) {
   if (state.epoch.leader.node_id == 0) return false;
   const std::shared_ptr<const ClusterView> view = state.view.Get();
   return view->is_changing || view->serial_route.kind != gossip::SerialRoute::Kind::kLeader;
+}
+
+// The member `node_id` has shown that it holds `version`.
+void NoteVersion(gossip::NodeId node_id, const base::Version& version, absl::Time wall,
+                 ProtocolState& state) {
+  if (!IsFromFuture(version, wall, state.options.clock_skew_max)) return;
+  const std::string& endpoint = state.members().Find(node_id)->endpoint;
+  state.clock.Change([&](gossip::ClockStanding& clock) { clock.OnFutureVersion(endpoint); });
 }
 
 }  // namespace
@@ -86,7 +96,7 @@ void HeartbeatExchange::Send(gossip::NodeId node_id, Link& link, absl::Time now)
         // A failure is for the next exchange of roots to judge.
         if (reply.response.ok()) {
           if (called.missed == request.missed) called.missed = {};
-          OnHeartbeat(node_id, reply.call_id, reply.response->heartbeat, reply.at.now);
+          OnHeartbeat(node_id, reply.call_id, reply.response->heartbeat, reply.at);
         } else if (turn_count > 1) {
           called.has_lost_news = request.has_news;
           // Else retries and exchanges would set each other off for as long as the calls fail.
@@ -109,9 +119,11 @@ void HeartbeatExchange::OnMembersChanged() {
 }
 
 void HeartbeatExchange::OnHeartbeat(gossip::NodeId node_id, CallId call_id,
-                                    absl::optional<gossip::Heartbeat> heartbeat, absl::Time now) {
+                                    absl::optional<gossip::Heartbeat> heartbeat, const Moment& at) {
+  const absl::Time now = at.now;
   state_.has_changed = true;
   if (heartbeat.has_value()) {
+    for (const base::Version& head : heartbeat->heads) NoteVersion(node_id, head, at.wall, state_);
     Link& link = links_.try_emplace(node_id, &state_.calls).first->second;
     if (link.stuck.Observe(heartbeat->busy_step, now)) heartbeat->progress.cannot_lead = true;
   }
@@ -148,9 +160,11 @@ void HeartbeatExchange::OnHeartbeat(gossip::NodeId node_id, CallId call_id,
                    state_.waits.WantedFrom(*state_.peer_marks.Find(node_id), now - kAskPause));
 }
 
-void HeartbeatExchange::OnPushed(gossip::NodeId node_id, const PushRecordsResponse& response) {
+void HeartbeatExchange::OnPushed(gossip::NodeId node_id, const PushRecordsResponse& response,
+                                 absl::Time wall) {
   for (const gossip::Superseded& superseded : response.superseded) {
     state_.waits.NoteSuperseded(superseded);
+    NoteVersion(node_id, superseded.by, wall, state_);
   }
   const base::Version mark{response.mark, state_.store.engine().actor()};
   if (state_.peer_marks.OnMark(node_id, response.actor, mark, response.lsn)) {
@@ -192,8 +206,8 @@ gossip::Heartbeat HeartbeatExchange::Own(gossip::Token heads) const {
   // The protocol path publishes no view while it waits for the disk.
   heartbeat.busy_step = state_.busy_step;
   heartbeat.progress.disk = store.disk().state();
-  heartbeat.progress.cannot_lead |=
-      gossip::StandsAside(heartbeat.progress.disk, view->is_dispensable);
+  const gossip::Fitness of_disk{gossip::ConditionsOf(heartbeat.progress.disk), view->relieved};
+  heartbeat.progress.cannot_lead |= !of_disk.Can(gossip::Duty::kLead);
   // The node may have served the state transfer of a new epoch before it had all that `heads`
   // cover.
   if (store.scope().epoch != heartbeat.progress.epoch) heartbeat.votes = false;

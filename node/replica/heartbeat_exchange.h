@@ -42,8 +42,8 @@ class HeartbeatExchange {
 
   // A member has answered the call `call_id` with `heartbeat`; none: it has no marks.
   void OnHeartbeat(gossip::NodeId node_id, CallId call_id,
-                   absl::optional<gossip::Heartbeat> heartbeat, absl::Time now);
-  void OnPushed(gossip::NodeId node_id, const PushRecordsResponse& response);
+                   absl::optional<gossip::Heartbeat> heartbeat, const Moment& at);
+  void OnPushed(gossip::NodeId node_id, const PushRecordsResponse& response, absl::Time wall);
   // Some own write up to now will not be pushed to that member.
   void OnGap(gossip::NodeId node_id);
   // Tells all present members that this node's heartbeat has changed.

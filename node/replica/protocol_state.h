@@ -30,6 +30,7 @@
 #include "gossip/newcomers.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
+#include "node/clock/own_clock.h"
 #include "node/files/members_file.h"
 #include "node/repair/repair.h"
 #include "node/replica/calls.h"
@@ -94,6 +95,7 @@ struct ProtocolState {
   std::atomic<bool> is_tick_due = false;  // Another thread has left something to do.
   std::atomic<uint64_t> busy_step = 0;    // As in Heartbeat.
   RepairTotals repair_totals = {};
+  OwnClock clock{options.clock_skew_max, &store.clock_trust()};
   // Writes a record anew unless its key has changed, as Replica::Transact.
   absl::AnyInvocable<absl::Status(const storage::Record&, absl::Time)> rewrite;
 
@@ -118,7 +120,8 @@ struct ProtocolState {
   gossip::CatchUpPlan plan{store.engine().actor(), &peer_marks, &store.ledger(), &round};
   gossip::Window window = {};
   gossip::Succession succession{&epoch};
-  gossip::Waits waits{store.engine().actor(), &peer_marks, &store.ledger(), &window};
+  gossip::Waits waits{store.engine().actor(), &peer_marks, &store.ledger(), &window,
+                      options.clock_skew_max};
   gossip::Arrival arrival{store.engine().actor(), &peer_marks, &store.ledger(), &round};
   BulkCopy bulk_copy = {};
   // When a peer last appeared; at first, when this node started.

@@ -130,7 +130,7 @@ void Pusher::OnReply(gossip::NodeId node_id, uint64_t record_count,
     return state_.gossiper.HurryExchange(*state_.members().Find(node_id), reply.at.now);
   }
   link.pressure.OnPushed(reply.at.now);
-  heartbeats_.OnPushed(node_id, *reply.response);
+  heartbeats_.OnPushed(node_id, *reply.response, reply.at.wall);
   absl::MutexLock lock(&mutex_);
   stats_.pushed_record_count +=
       record_count - std::min(reply.response->held_back_count, record_count);

@@ -14,10 +14,12 @@
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "gossip/contact.h"
+#include "gossip/marks/told_conditions.h"
 #include "gossip/members/fitness.h"
 #include "gossip/node_check.h"
 #include "node/messages/peer_answer.h"
 #include "node/replica/cluster_view.h"
+#include "node/replica/own_conditions.h"
 #include "node/replica/push_queue.h"
 #include "node/replica/replica_protocol.h"
 #include "node/store/replica_store.h"
@@ -219,12 +221,21 @@ absl::Status Replica::CheckWriter(const PeerCaller& caller) const {
 
 bool Replica::Admits(const gossip::Token& token, gossip::Level level) const {
   return (token.empty() || (CheckVersions().ok() && store_->ledger().Covers(token))) &&
-         CheckLevel(level).ok();
+         CheckLevel(level).ok() && !clock().is_awaited();
 }
 
 void Replica::Admit(gossip::Token token, gossip::Level level, absl::Duration timeout,
                     absl::AnyInvocable<void(const absl::Status&)> done) {
   if (Admits(token, level)) return done(absl::OkStatus());
+  if (const absl::Status status = CheckDuty(gossip::Duty::kRead); !status.ok()) return done(status);
+  if (clock().is_awaited()) {
+    auto go_on = [=, this, done = std::move(done)](const absl::Status& status, auto) mutable {
+      if (!status.ok()) return done(gossip::RefusalFor({gossip::Condition::Kind::kClockUnproven}));
+      const absl::Duration left = timeout - std::min(timeout / 2, gossip::ClockStanding::kWaitMax);
+      Admit(std::move(token), level, left, std::move(done));
+    };
+    return Await({.timeout = timeout, .needs_clock = true, .done = std::move(go_on)});
+  }
   if (const absl::Status status = CheckVersions(); !status.ok()) return done(status);
   const absl::Status refusal = CheckLevel(level);
   if (refusal.ok()) {
@@ -318,14 +329,34 @@ RepairStats Replica::repair_stats() const {
   return stats;
 }
 
-std::string Replica::ClockProblem(absl::Time now) const {
-  if (!protocol_->has_peers()) return "";
-  return gossip::ClockInWords(ClockAt(now), options_.clock_skew_max);
+gossip::Fitness Replica::FitnessAt(absl::Time now) const {
+  using Kind = gossip::Condition::Kind;
+  const std::shared_ptr<const ClusterView> view = protocol_->view();
+  gossip::Fitness fitness{OwnConditions(*store_, *view, now), view->relieved};
+  const gossip::ClockState state = ClockAt(now);
+  if (has_peers()) {
+    if (auto found = ConditionOf(state, options_.clock_skew_max))
+      fitness.conditions.push_back(*std::move(found));
+  } else if (const absl::Duration ahead = base::TimeFromHlc(state.last_hlc) - now;
+             ahead > options_.clock_skew_max) {
+    fitness.conditions.push_back({Kind::kAloneAhead, gossip::DistanceInWords(ahead)});
+  }
+  if (clock().trust() == gossip::ClockStanding::Trust::kUnproven)
+    fitness.conditions.push_back({Kind::kClockUnproven});
+  return fitness;
+}
+
+absl::Status Replica::CheckDuty(gossip::Duty duty) const {
+  if (protocol_->is_removed()) return protocol_->view()->removal;
+  const gossip::DiskState disk = store_->disk().state();
+  if (disk == gossip::DiskState::kSound) return absl::OkStatus();
+  const gossip::Fitness fitness{ConditionsOf(disk), protocol_->view()->relieved};
+  return fitness.Can(duty) ? absl::OkStatus() : RefusalFor(*fitness.Obstacle(duty));
 }
 
 gossip::ClockState Replica::ClockAt(absl::Time now) const {
   return {.now = now,
-          .error = clock_error(),
+          .error = clock().error(),
           .last_hlc = store_->engine().last_hlc(),
           .is_cut_off = protocol_->is_cut_off(),
           .has_sound_majority = protocol_->has_sound_majority()};
@@ -344,7 +375,7 @@ void Replica::LimitWaits(absl::Duration timeout) { protocol_->waiter().LimitWait
 bool Replica::outruns_peers() const { return protocol_->pusher().outruns_peers(); }
 
 absl::Status Replica::CheckLevel(gossip::Level level) const {
-  if (protocol_->is_removed()) return protocol_->view()->removal;
+  SLIP_RETURN_IF_ERROR(CheckDuty(gossip::Duty::kRead));
   return level == gossip::Level::kOne ? absl::OkStatus() : protocol_->view()->Check(level);
 }
 
@@ -360,9 +391,7 @@ void Replica::Forward(const Command* command, Forwarded done) {
   protocol_->forwarder().Forward(command, std::move(done));
 }
 
-bool Replica::stands_aside() const {
-  return gossip::StandsAside(store_->disk().state(), protocol_->view()->is_dispensable);
-}
+bool Replica::was_cut_off_lately() const { return protocol_->was_cut_off_lately(); }
 
 gossip::Heartbeat Replica::heartbeat() const {
   return protocol_->heartbeats().Own(store_->ledger().heads());
@@ -407,11 +436,7 @@ ClusterView Replica::cluster() const { return *protocol_->view(); }
 
 absl::Duration Replica::round_trip_max() const { return protocol_->view()->round_trip_max; }
 
-bool Replica::ObserveClocks(absl::Time wall, absl::Duration steady) {
-  return protocol_->clock_leaps().Observe(wall, steady);
-}
-
-absl::Duration Replica::clock_error() const { return protocol_->clock_error(); }
+OwnClock& Replica::clock() const { return protocol_->clock(); }
 
 PushStats Replica::push_stats() const { return protocol_->pusher().stats(); }
 
@@ -422,6 +447,7 @@ const base::DurationHistogram& Replica::difference_durations() const {
 absl::StatusOr<storage::WriteResult> Replica::WriteInOrder(
     absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
     absl::FunctionRef<absl::StatusOr<storage::WriteResult>()> write) {
+  if (!mutations.empty()) SLIP_RETURN_IF_ERROR(CheckDuty(gossip::Duty::kWrite));
   if (!storage::Nonblocking::IsOn()) storage::NoteDiskWait("writing");
   const base::Hlc last_hlc = engine().last_hlc();
   store_->order().Begin(last_hlc);

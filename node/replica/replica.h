@@ -32,12 +32,14 @@
 #include "base/duration_histogram.h"
 #include "base/random.h"
 #include "gossip/clock_check.h"
+#include "gossip/condition.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/token.h"
 #include "gossip/marks/waits.h"
 #include "gossip/marks/window.h"
 #include "merkle/tree.h"
+#include "node/clock/own_clock.h"
 #include "node/messages/peer_messages.h"
 #include "node/record/command.h"
 #include "node/replica/cluster_view.h"
@@ -72,8 +74,7 @@ class Replica {
 
   // Data path. Thread-safe.
 
-  // On a node with peers, Write, Transact and CommitStream return UNAVAILABLE (CLOCK_WRONG) while
-  // its clock may not sign versions: gossip/clock_check.h.
+  // Write, Transact and CommitStream fail as CheckDuty and CheckClock do.
 
   // As Engine::Write; what was written is also queued to be pushed to the peers: see has_outgoing.
   absl::StatusOr<storage::WriteResult> Write(absl::Span<const storage::Mutation> mutations,
@@ -115,7 +116,7 @@ class Replica {
   // Levels and tokens: docs/consistency.md. Thread-safe. What waits sets has_outgoing, and ends as
   // one of the answers of an Outbox.
 
-  // Whether a call with `token` at `level` may begin now.
+  // Whether a call with `token` at `level` may begin now. None does while the clock is awaited.
   bool Admits(const gossip::Token& token, gossip::Level level) const;
   // Calls `done`, at once or later, when such a call may begin or is refused. Errors as
   // PeerMarks::Check and Wait.
@@ -128,7 +129,7 @@ class Replica {
   void LimitWaits(absl::Duration timeout);
   // Whether a voter is so far behind the pushes that writers should wait: gossip/backpressure.h.
   bool outruns_peers() const;
-  // As PeerMarks::Check and CheckVersions. ONE can be had unless the node was removed.
+  // As PeerMarks::Check and CheckVersions. ONE can be had if the node may read.
   absl::Status CheckLevel(gossip::Level level) const;
   absl::Status CheckVersions() const;
   // Whether the node is filling or stale, and has a member to ask or expects one. Takes no lock.
@@ -146,8 +147,11 @@ class Replica {
                                                            storage::Lsn* lsn);
   // Why this node counts for no quorum, in words; empty if it does.
   std::string VoteProblem() const;
-  // As gossip::StandsAside of this node.
-  bool stands_aside() const;
+  // Returns what this node can do at the wall clock's time `now`, as far as the replica knows.
+  gossip::Fitness FitnessAt(absl::Time now) const;
+  // As gossip::RefusalFor, if the disk or the node's removal bars `duty`. It is quick otherwise.
+  absl::Status CheckDuty(gossip::Duty duty) const;
+  bool was_cut_off_lately() const;  // It has lost all its peers within the last minute.
   // Returns this node's current heartbeat.
   gossip::Heartbeat heartbeat() const;
   // One bounded step of background work, as ReplicaStore::KeepMarks; some times a second.
@@ -198,13 +202,7 @@ class Replica {
   ClusterView cluster() const;
   // Returns ClusterView::round_trip_max without copying the view.
   absl::Duration round_trip_max() const;
-  // Takes a reading of both clocks, from any thread, before `wall` is used. Returns whether the
-  // wall clock has leapt, so that a Tick is due.
-  bool ObserveClocks(absl::Time wall, absl::Duration steady);
-  // As gossip::OwnClockError.
-  absl::Duration clock_error() const;
-  // As gossip::ClockInWords of a clock that shows `now`; nothing is wrong for a node without peers.
-  std::string ClockProblem(absl::Time now) const;
+  OwnClock& clock() const;  // It is to observe each reading of the wall clock before that is used.
   // As gossip::CheckClock of a clock that shows `now`; OK for a node without peers.
   absl::Status CheckClock(absl::Time now) const;
   RepairStats repair_stats() const;

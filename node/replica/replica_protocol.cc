@@ -20,6 +20,7 @@
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/majority_view.h"
+#include "gossip/marks/told_conditions.h"
 #include "gossip/members/epoch.h"
 #include "gossip/members/fitness.h"
 #include "gossip/members/leadership.h"
@@ -40,6 +41,8 @@ namespace {
 
 // After a member has come: until all have connected to it, and it has made a short round.
 constexpr absl::Duration kFormingTime = absl::Seconds(2);
+// For so long after a partition, requests that were stuck in it may still arrive.
+constexpr absl::Duration kCutOffMemory = absl::Minutes(1);
 // So long an orphan waits for its actor to be heard of.
 constexpr int kOrphanCycles = 2;
 
@@ -94,8 +97,8 @@ absl::Status CheckNoCopy(const gossip::Member& outsider, const ProtocolState& st
 // it is cut off. They then move to another.
 gossip::MajorityView ViewForWatchers(const ProtocolState& state, const ClusterView& view) {
   gossip::MajorityView majority = gossip::ViewOf(state.peer_marks);
-  if (gossip::StandsAside(state.own.disk, view.is_dispensable) ||
-      state.store.clock_trust().is_disputed()) {
+  const gossip::Fitness fitness{ConditionsOf(state.own), view.relieved};
+  if (!fitness.Can(gossip::Duty::kTakeClients) || !fitness.Can(gossip::Duty::kReadExpiring)) {
     majority.reachable_count = majority.is_voter ? 1 : 0;
   }
   return majority;
@@ -119,7 +122,7 @@ ReplicaProtocol::ReplicaProtocol(ReplicaStore* store, const ReplicaOptions& opti
 
 void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
   const storage::SharedThread shared("the protocol");
-  TakeClockLeap(now);
+  roots_.FollowClock(now);
   state_.busy_step = ++step_count_;
   // Cleared before anything is looked at: what comes meanwhile sets it again.
   state_.is_tick_due = false;
@@ -143,7 +146,6 @@ absl::Time ReplicaProtocol::next_tick() const {
 void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response,
                               const WireBytes& bytes, absl::Time now, Outbox& outbox) {
   const storage::SharedThread shared("the protocol");
-  TakeClockLeap(now);
   state_.busy_step = ++step_count_;
   state_.calls.OnReply(
       {.call_id = call_id, .response = std::move(response), .bytes = bytes, .at = MomentAt(now)});
@@ -180,6 +182,7 @@ bool ReplicaProtocol::Enter(const gossip::Epoch& epoch, gossip::Delivery deliver
 
 void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
   state_.last_meeting = std::min(state_.last_meeting, now);
+  roots_.FollowClock(now);
   pusher_.Advance(now);
   state_.store.set_transit_bytes(pusher_.memory_bytes() + repairer_.memory_bytes());
   confirmer_.Advance(MomentAt(now));
@@ -218,7 +221,11 @@ void ReplicaProtocol::Review(absl::Time now) {
 
 void ReplicaProtocol::Publish(absl::Time now) {
   const gossip::PeerMarks& peer_marks = state_.peer_marks;
-  state_.own.cannot_lead |= state_.epoch.number != 0 && !CanLead(now);
+  ReviewClock(now);
+  const gossip::Duties relieved = gossip::FindRelief(peer_marks);
+  state_.own.cannot_lead =
+      !gossip::Fitness{ConditionsOf(state_.own.disk), relieved}.Can(gossip::Duty::kLead) ||
+      (state_.epoch.number != 0 && !CanLead(now));
   state_.own.rejects_leader = gossip::RejectsLeader(state_.epoch, peer_marks);
   state_.own.troubles = OwnTroubles(MomentAt(now).wall);
   const gossip::Outlook outlook = changer_.MakeOutlook(now);
@@ -240,12 +247,11 @@ void ReplicaProtocol::Publish(absl::Time now) {
       .disputed = seating_.disputed(),
       .heartbeat = OwnHeartbeat(),
       .repairs_with = state_.gossiper.RepairsWith(),
-      .is_dispensable = gossip::IsDispensable(peer_marks),
+      .relieved = relieved,
       .read_sources = FindReadSources(state_, now),
       .common_protocol = peer_marks.CommonProtocol(),
       .oldest_protocol = peer_marks.OldestProtocol()};
   for (const gossip::Seat& seat : state_.epoch.seats) view.writers.insert(seat.node_id);
-  const std::vector<std::string> unknown = state_.book.Unknown();
   for (const gossip::Member& member : state_.members().all()) {
     if (const absl::Status copy = CheckNoCopy(member, state_); !copy.ok()) {
       view.members.push_back({.endpoint = member.endpoint,
@@ -255,12 +261,9 @@ void ReplicaProtocol::Publish(absl::Time now) {
                               .role = member.role});
       continue;
     }
-    if (IsSeated(member.role)) {
-      if (member.state != gossip::PeerState::kConflict) view.writers.insert(member.node_id());
-    } else if (!member.is_self && member.state != gossip::PeerState::kConflict &&
-               std::count(unknown.begin(), unknown.end(), member.endpoint) == 0) {
-      continue;
-    }
+    if (!IsListed(member)) continue;
+    if (IsSeated(member.role) && member.state != gossip::PeerState::kConflict)
+      view.writers.insert(member.node_id());
     view.members.push_back(StateOf(member, now));
     view.round_trip_max = std::max(view.round_trip_max, member.round_trip);
     const gossip::PeerMarks::Peer* const peer = peer_marks.Find(member);
@@ -269,8 +272,7 @@ void ReplicaProtocol::Publish(absl::Time now) {
     }
   }
   PublishLead(outlook, view);
-  PublishClockError(view, MomentAt(now).wall);
-  ReportTroubles(state_, pusher_, clock_error(), MomentAt(now).wall, view);
+  ReportTroubles(state_, pusher_, MomentAt(now).wall, view);
   state_.store.ledger().set_alone(state_.members().others().empty() && view.removal.ok() &&
                                   !state_.newcomers.any());
   state_.store.keeper().set_others(view.heartbeat.others);
@@ -285,8 +287,9 @@ void ReplicaProtocol::Publish(absl::Time now) {
 gossip::Troubles ReplicaProtocol::OwnTroubles(absl::Time wall) const {
   gossip::Troubles troubles = state_.store.disk().troubles();
   troubles.has_damaged_keys = state_.store.is_damaged();
+  troubles.has_wrong_clock = state_.clock.trust() == gossip::ClockStanding::Trust::kWrong;
   // A clock that is behind is told as such.
-  const absl::Time right = std::max(wall, wall - clock_error());
+  const absl::Time right = std::max(wall, wall - state_.clock.error());
   troubles.has_future_versions =
       base::TimeFromHlc(state_.store.engine().last_hlc()) > right + state_.options.clock_skew_max;
   return troubles;
@@ -295,7 +298,7 @@ gossip::Troubles ReplicaProtocol::OwnTroubles(absl::Time wall) const {
 bool ReplicaProtocol::CanLead(absl::Time now) const {
   const gossip::ClockState clock{
       .now = MomentAt(now).wall,
-      .error = clock_error(),
+      .error = state_.clock.error(),
       .last_hlc = std::max(state_.store.engine().last_hlc(), state_.own.window_end)};
   return gossip::CanLead(state_.own, state_.peer_marks) &&
          state_.store.members().save_error().ok() &&
@@ -319,47 +322,45 @@ std::string ReplicaProtocol::Awaited() const {
   return state_.arrival.awaited();
 }
 
-void ReplicaProtocol::TakeClockLeap(absl::Time now) {
-  const absl::Duration leap = clock_leaps_.pending();
-  if (leap == absl::ZeroDuration()) return;
-  roots_.OnOwnClockLeapt(leap, now);
-  // The leap stands for the error until the review has worked that out.
-  clock_error_ms_ += absl::ToInt64Milliseconds(leap);
-  clock_leaps_.Settle(leap);
-  state_.has_changed = true;
+bool ReplicaProtocol::IsListed(const gossip::Member& member) const {
+  if (IsSeated(member.role) || member.is_self || member.state == gossip::PeerState::kConflict)
+    return true;
+  const std::vector<std::string> unknown = state_.book.Unknown();
+  return std::count(unknown.begin(), unknown.end(), member.endpoint) != 0;
 }
 
 // Only voters judge a clock: the non-voters of a site may all come up with the same wrong time.
-void ReplicaProtocol::PublishClockError(const ClusterView& view, absl::Time wall) {
-  std::vector<absl::Duration> differences;
-  size_t other_count = 0;
-  size_t judge_count = 1;
+void ReplicaProtocol::ReviewClock(absl::Time now) {
+  const gossip::Seat* const seat = state_.epoch.SeatOf(state_.store.engine().node_id());
+  gossip::Jury jury{.is_voter = seat == nullptr || seat->role != gossip::MemberRole::kNonVoter};
+  bool has_peers = false;
+  bool reaches_peer = false;
   size_t sound_count = 0;
-  for (const MemberState& member : view.members) {
-    if (member.self) continue;
-    ++other_count;
+  for (const gossip::Member& member : state_.members().all()) {
+    if (member.state == gossip::PeerState::kSelf) continue;
+    if (!IsListed(member) && CheckNoCopy(member, state_).ok()) continue;
+    has_peers = true;
+    reaches_peer = reaches_peer || member.is_reachable();
     if (member.role != gossip::MemberRole::kVoter) continue;
-    ++judge_count;
-    // A non-voter may be a laptop that wakes where it reaches nobody, and must serve there.
-    const bool is_remembered = view.epoch.role != gossip::MemberRole::kNonVoter &&
-                               roots_.HasOwnClockLeaptSinceAnswer(member.endpoint);
-    if ((member.reachable || is_remembered) && member.clock_ahead.has_value())
-      differences.push_back(*member.clock_ahead);
-    if (!member.reachable) continue;
+    ++jury.voter_count;
+    if (!member.is_reachable()) continue;
+    jury.reachable.push_back(member.endpoint);
     // Its clock may be ahead still, so it is held against this node's.
     const absl::Time version = base::TimeFromHlc(member.summary->hlc);
-    sound_count += version <= wall + state_.options.clock_skew_max ? 1 : 0;
+    sound_count += version <= MomentAt(now).wall + state_.options.clock_skew_max ? 1 : 0;
   }
-  const absl::Duration error = gossip::OwnClockError(std::move(differences), judge_count);
-  is_cut_off_.store(
-      view.epoch.role == gossip::MemberRole::kNonVoter && !state_.peer_marks.ReachesVoter(),
-      std::memory_order_relaxed);
-  has_peers_.store(other_count > 0, std::memory_order_relaxed);
-  has_sound_majority_ = 2 * sound_count > view.voters.member_count;
-  state_.store.clock_trust().set_standing(
-      {.is_disputed = absl::AbsDuration(error) > state_.options.clock_skew_max,
-       .has_peers = other_count > 0});
-  clock_error_ms_.store(absl::ToInt64Milliseconds(error), std::memory_order_relaxed);
+  state_.clock.set_has_peers(has_peers);
+  state_.clock.Change([&](gossip::ClockStanding& clock) {
+    clock.Judge(jury, now);
+    clock_review_ = clock.next_review();
+  });
+  has_peers_.store(has_peers, std::memory_order_relaxed);
+  is_cut_off_.store(!jury.is_voter && !state_.peer_marks.ReachesVoter(), std::memory_order_relaxed);
+  has_sound_majority_ = 2 * sound_count > state_.peer_marks.voter_count();
+  has_reached_peer_ = has_reached_peer_ || reaches_peer;
+  if (has_reached_peer_ && !reaches_peer) cut_off_at_ = now;
+  was_cut_off_lately_.store(has_reached_peer_ && now - cut_off_at_ < kCutOffMemory,
+                            std::memory_order_relaxed);
 }
 
 MemberState ReplicaProtocol::StateOf(const gossip::Member& member, absl::Time now) const {
@@ -369,7 +370,7 @@ MemberState ReplicaProtocol::StateOf(const gossip::Member& member, absl::Time no
                     .summary = member.summary,
                     .last_seen = member.last_seen,
                     .error = member.error,
-                    .clock_ahead = roots_.ClockAhead(member)};
+                    .clock_ahead = state_.clock.AheadOf(member.endpoint)};
   ReportSeat(state_, member, state);
   if (state_.members().Find(member.node_id()) == &member) {
     repairer_.Describe(member, state);

@@ -24,7 +24,6 @@
 #include "gossip/members/steward.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
-#include "node/clock/clock_leaps.h"
 #include "node/messages/peer_messages.h"
 #include "node/replica/calls.h"
 #include "node/replica/cluster_view.h"
@@ -83,28 +82,24 @@ class ReplicaProtocol {
   std::shared_ptr<const ClusterView> view() const { return state_.view.Get(); }
   bool is_tick_due() const { return state_.is_tick_due.load(std::memory_order_acquire); }
   bool reads_through() const { return reads_through_.load(); }
-  // The next five methods run on each write, so they take no lock. has_peers is true if some
+  // The next methods run on each write, so they take no lock. has_peers is true if some
   // endpoint is not known to lead to this node.
   bool has_peers() const { return has_peers_.load(std::memory_order_relaxed); }
   bool is_removed() const { return is_removed_.load(); }
   // These two as in ClockState.
   bool is_cut_off() const { return is_cut_off_.load(std::memory_order_relaxed); }
   bool has_sound_majority() const { return has_sound_majority_.load(std::memory_order_relaxed); }
-  absl::Duration clock_error() const {
-    // In this order: TakeClockLeap moves a leap the other way.
-    const absl::Duration leap = clock_leaps_.pending();
-    return leap + absl::Milliseconds(clock_error_ms_.load());
-  }
-  ClockLeaps& clock_leaps() { return clock_leaps_; }
+  // Whether the node has lost all its peers at some time within the last minute.
+  bool was_cut_off_lately() const { return was_cut_off_lately_.load(std::memory_order_relaxed); }
+  OwnClock& clock() { return state_.clock; }
 
  private:
   Moment MomentAt(absl::Time now) const { return {.now = now, .wall = now - clock_lead_}; }
   absl::Time next_review() const {
     const absl::Time of_arrival =
         HasLeft(state_.phase) ? absl::InfiniteFuture() : state_.arrival.next_review();
-    return std::min({of_arrival, seating_.next_review(), changer_.next_review()});
+    return std::min({of_arrival, seating_.next_review(), changer_.next_review(), clock_review_});
   }
-  void TakeClockLeap(absl::Time now);
   void OnMembersChanged();
   bool Enter(const gossip::Epoch& epoch, gossip::Delivery delivery, absl::Time now);
   // Answers a call that moves or compares records.
@@ -116,7 +111,10 @@ class ReplicaProtocol {
   void Review(absl::Time now);
   void Publish(absl::Time now);
   void PublishLead(const gossip::Outlook& outlook, ClusterView& view) const;
-  void PublishClockError(const ClusterView& view, absl::Time wall);
+  // Has the voters judge the clock, and notes whom the node reaches.
+  void ReviewClock(absl::Time now);
+  // Whether `member` is one of ClusterView::members.
+  bool IsListed(const gossip::Member& member) const;
   gossip::Troubles OwnTroubles(absl::Time wall) const;
   // Returns ClusterView::awaited.
   std::string Awaited() const;
@@ -145,14 +143,16 @@ class ReplicaProtocol {
   Confirmer confirmer_{&state_};
   SureTerm sure_term_{&state_};
   absl::Duration clock_lead_;
+  absl::Time clock_review_ = absl::InfiniteFuture();
+  bool has_reached_peer_ = false;
+  absl::Time cut_off_at_ = absl::InfinitePast();
   uint64_t step_count_ = 0;
   std::atomic<bool> has_peers_ = false;
   std::atomic<bool> is_removed_ = false;
   std::atomic<bool> reads_through_ = false;
   std::atomic<bool> is_cut_off_ = false;
   std::atomic<bool> has_sound_majority_ = false;
-  std::atomic<int64_t> clock_error_ms_ = 0;
-  ClockLeaps clock_leaps_{state_.options.clock_skew_max};
+  std::atomic<bool> was_cut_off_lately_ = false;
 };
 
 }  // namespace slipstream::node

@@ -14,8 +14,9 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "gossip/clock_check.h"
+#include "gossip/condition.h"
 #include "gossip/contact.h"
-#include "gossip/marks/disk_state.h"
 #include "gossip/marks/waits.h"
 #include "gossip/members/order.h"
 #include "gossip/newcomers.h"
@@ -83,7 +84,7 @@ struct ReplicaOptions {
   absl::Duration call_timeout = absl::Seconds(5);  // gossip::TimeoutOver adds the network's time.
   // Records from further ahead of the wall clock than this are held back; and a node with peers
   // whose clock is further off, or behind what it has signed, takes no writes.
-  absl::Duration clock_skew_max = absl::Seconds(60);
+  absl::Duration clock_skew_max = gossip::kClockSkewMax;
   size_t audits_max = 2;     // The limit on concurrent audits; at most one with each peer.
   size_t sample_count = 64;  // How many listed changes are sampled to decide on a descent.
   uint64_t bulk_copy_keys_min = 1 << 16;  // A peer with fewer keys is not worth a bulk copy.
@@ -147,7 +148,7 @@ struct MemberState {
   std::string member_name = {};
   MemberPhase phase = MemberPhase::kUnknown;
 
-  gossip::DiskState disk = gossip::DiskState::kSound;  // As gossip::DiskOf.
+  std::vector<gossip::Condition> conditions = {};  // As gossip::ConditionsOf.
 };
 
 }  // namespace slipstream::node

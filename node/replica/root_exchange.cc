@@ -24,15 +24,6 @@ constexpr absl::Duration kLoadPeriod = absl::Milliseconds(250);
 // It stays so for this long, as a period with few changes may be only a stall.
 constexpr absl::Duration kBusyAfterwards = absl::Seconds(1);
 
-// Only a majority tells whose clock it was, and this node may sign with a wrong one meanwhile.
-void HurryIfClockHasJumped(absl::Duration jump, absl::Time now, ProtocolState& state) {
-  if (state.gossiper.turn_count() == 1) return;
-  if (absl::AbsDuration(jump) < state.options.clock_skew_max / 2) return;
-  for (const gossip::Member* const member : state.members().others()) {
-    if (member->is_reachable()) state.gossiper.HurryExchange(*member, now);
-  }
-}
-
 }  // namespace
 
 void RootExchange::Tick(absl::Time now) {
@@ -60,10 +51,13 @@ absl::Time RootExchange::next_tick() const {
 }
 
 void RootExchange::OnMembersChanged() {
-  std::erase_if(links_,
-                [this](const auto& link) { return state_.members().At(link.first) == nullptr; });
+  std::erase_if(conversations_, [this](const auto& each) {
+    if (state_.members().At(each.first) != nullptr) return false;
+    state_.clock.Change([&each](gossip::ClockStanding& clock) { clock.Forget(each.first); });
+    return true;
+  });
   for (const gossip::Member& member : state_.members().all()) {
-    links_.try_emplace(member.endpoint, &state_.calls);
+    conversations_.try_emplace(member.endpoint, &state_.calls);
   }
   std::erase_if(state_.outsiders, [this](const auto& each) {
     const gossip::Member* const member = state_.members().At(each.first);
@@ -72,32 +66,37 @@ void RootExchange::OnMembersChanged() {
   });
 }
 
-absl::optional<absl::Duration> RootExchange::ClockAhead(const gossip::Member& member) const {
-  const Link& link = links_.at(member.endpoint);
-  return link.has_failed && !link.has_own_clock_leapt ? absl::nullopt : link.clock_ahead;
+void RootExchange::FollowClock(absl::Time now) {
+  const uint64_t era = state_.clock.era();
+  if (std::exchange(clock_era_, era) == era) return;
+  HurryReachable(now);
+  state_.has_changed = true;
 }
 
-void RootExchange::OnOwnClockLeapt(absl::Duration leap, absl::Time now) {
-  for (auto& [endpoint, link] : links_) {
-    if (link.clock_ahead.has_value()) *link.clock_ahead -= leap;
-    link.has_own_clock_leapt = true;
-  }
+void RootExchange::HurryReachable(absl::Time now) {
   for (const gossip::Member* const member : state_.members().others()) {
     if (member->is_reachable()) state_.gossiper.HurryExchange(*member, now);
   }
 }
 
-void RootExchange::NoteClock(Link& link, uint64_t clock_ms, const Moment& at, absl::Duration took) {
-  // This node's clock has leapt during the exchange, which therefore shows nothing.
-  if (link.has_own_clock_leapt && took > state_.options.clock_skew_max) return;
-  const absl::optional<absl::Duration> before = std::exchange(link.clock_ahead, absl::nullopt);
-  link.has_own_clock_leapt = false;
-  if (clock_ms != 0) {
-    link.clock_ahead = gossip::ClockDifference(absl::FromUnixMillis(static_cast<int64_t>(clock_ms)),
-                                               at.wall, took);
+void RootExchange::CompareClocks(const std::string& endpoint,
+                                 const Reply<ExchangeRootsResponse>& reply, uint64_t clock_era,
+                                 absl::Duration took) {
+  const NodeSummary& theirs = reply.response->responder;
+  if (theirs.clock_ms == 0) return;
+  const absl::Duration skew_max = state_.options.clock_skew_max;
+  const gossip::ClockStanding::Comparison comparison{
+      .ahead = gossip::ClockDifference(absl::FromUnixMillis(static_cast<int64_t>(theirs.clock_ms)),
+                                       reply.at.wall, took),
+      .has_future_version = base::TimeFromHlc(theirs.hlc) > reply.at.wall + skew_max};
+  const absl::Duration before = state_.clock.AheadOf(endpoint).value_or(comparison.ahead);
+  state_.clock.Change(
+      [&](gossip::ClockStanding& clock) { clock.OnCompared(endpoint, clock_era, comparison); });
+  // Only a majority tells whose clock has moved, and among many members its turns come slowly.
+  if (state_.gossiper.turn_count() > 1 &&
+      absl::AbsDuration(comparison.ahead - before) >= skew_max / 2) {
+    HurryReachable(reply.at.now);
   }
-  if (!std::exchange(link.has_failed, false) && before.has_value() && link.clock_ahead.has_value())
-    HurryIfClockHasJumped(*link.clock_ahead - *before, at.now, state_);
 }
 
 void RootExchange::OnHeard(const ExchangeRootsRequest& request, const NodeSummary& own,
@@ -129,27 +128,27 @@ void RootExchange::OnHeard(const ExchangeRootsRequest& request, const NodeSummar
 void RootExchange::Send(const gossip::Member& member, const NodeSummary& own, absl::Time now) {
   const absl::Duration work =
       IsLoaded(member, own) ? state_.options.call_timeout : UsualTimeout(member);
-  links_.at(member.endpoint)
-      .conversation.Call(
-          RouteTo(member, work, state_.store.ExposedLsn()),
-          ExchangeRootsRequest{
-              .sender = own,
-              .sender_endpoint = OwnEndpoint(),
-              .interval = state_.gossiper.cycle(),
-              .application =
-                  state_.own.is_applying ? absl::make_optional(state_.own) : absl::nullopt,
-              .is_unreached = listeners_.contacts->HasBackChannel(member.endpoint)},
-          [this, endpoint = member.endpoint, now](const Reply<ExchangeRootsResponse>& reply) {
-            const gossip::Member& called = *state_.members().At(endpoint);
-            const absl::Duration took = reply.at.now - now;
-            reply.response.ok() ? OnAnswered(called, reply, took) : OnFailed(called, reply, took);
-          });
+  conversations_.at(member.endpoint)
+      .Call(RouteTo(member, work, state_.store.ExposedLsn()),
+            ExchangeRootsRequest{
+                .sender = own,
+                .sender_endpoint = OwnEndpoint(),
+                .interval = state_.gossiper.cycle(),
+                .application =
+                    state_.own.is_applying ? absl::make_optional(state_.own) : absl::nullopt,
+                .is_unreached = listeners_.contacts->HasBackChannel(member.endpoint)},
+            [this, endpoint = member.endpoint, now,
+             clock_era = state_.clock.era()](const Reply<ExchangeRootsResponse>& reply) {
+              const gossip::Member& called = *state_.members().At(endpoint);
+              const absl::Duration took = reply.at.now - now;
+              if (reply.response.ok()) CompareClocks(endpoint, reply, clock_era, took);
+              reply.response.ok() ? OnAnswered(called, reply) : OnFailed(called, reply, took);
+            });
 }
 
 void RootExchange::OnAnswered(const gossip::Member& member,
-                              const Reply<ExchangeRootsResponse>& reply, absl::Duration took) {
+                              const Reply<ExchangeRootsResponse>& reply) {
   const ExchangeRootsResponse& theirs = *reply.response;
-  NoteClock(links_.at(member.endpoint), theirs.responder.clock_ms, reply.at, took);
   const ExchangeRootsResponse own = DescribeForGossip();
   state_.gossiper.OnExchanged(member.endpoint, theirs.responder, own.responder, reply.at.now);
   listeners_.on_members_changed();
@@ -169,8 +168,7 @@ void RootExchange::OnAnswered(const gossip::Member& member,
     return;
   }
   if (!member.is_reachable()) return;
-  listeners_.heartbeats->OnHeartbeat(member.node_id(), reply.call_id, theirs.heartbeat,
-                                     reply.at.now);
+  listeners_.heartbeats->OnHeartbeat(member.node_id(), reply.call_id, theirs.heartbeat, reply.at);
   listeners_.repairer->OnExchanged(own, theirs, reply.at.now);
 }
 
@@ -183,7 +181,7 @@ void RootExchange::OnFailed(const gossip::Member& member, const Reply<ExchangeRo
     const NodeSummary own = DescribeForGossip().responder;
     if (IsLoaded(member, own)) return Send(member, own, reply.at.now);
   }
-  links_.at(member.endpoint).has_failed = true;
+  state_.clock.Change([&member](gossip::ClockStanding& clock) { clock.Forget(member.endpoint); });
   state_.gossiper.OnExchangeFailed(member.endpoint, error);
   listeners_.on_members_changed();
 }

@@ -50,17 +50,12 @@ class RootExchange {
   void Tick(absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Time next_tick() const;
   void OnMembersChanged();
+  // Makes the exchanges due if the clocks are to be compared anew.
+  void FollowClock(absl::Time now);
   // Says where this node listens, for peers that do not know it.
   void NoteListening(std::string endpoint) { listen_endpoint_ = std::move(endpoint); }
   // Returns the contact endpoint that leads to this node, or else its listening address.
   const std::string& OwnEndpoint() const;
-  // As MemberState::clock_ahead.
-  absl::optional<absl::Duration> ClockAhead(const gossip::Member& member) const;
-  // Takes each peer's clock to have gone on as it last was, until the peer answers again.
-  void OnOwnClockLeapt(absl::Duration leap, absl::Time now);
-  bool HasOwnClockLeaptSinceAnswer(const std::string& endpoint) const {
-    return links_.at(endpoint).has_own_clock_leapt;
-  }
 
   // The rest is thread-safe.
 
@@ -75,30 +70,24 @@ class RootExchange {
   void SetInterval(absl::Duration interval) ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
-  struct Link {
-    explicit Link(Calls* calls) : conversation(calls) {}
-    Conversation conversation;
-    absl::optional<absl::Duration> clock_ahead;  // By its last answer.
-    // What has happened since that answer.
-    bool has_failed = false;
-    bool has_own_clock_leapt = false;
-  };
-
   ExchangeRootsResponse Describe(absl::FunctionRef<absl::optional<base::Digest>()> find_root) const;
   void NoteLoad(absl::Time now);
-  void NoteClock(Link& link, uint64_t clock_ms, const Moment& at, absl::Duration took);
+  void CompareClocks(const std::string& endpoint, const Reply<ExchangeRootsResponse>& reply,
+                     uint64_t clock_era, absl::Duration took);
+  void HurryReachable(absl::Time now);
   bool IsLoaded(const gossip::Member& member, const NodeSummary& own) const;
   absl::Duration UsualTimeout(const gossip::Member& member) const;
   void OnHeard(const ExchangeRootsRequest& request, const NodeSummary& own, absl::Time now);
   void Send(const gossip::Member& member, const NodeSummary& own, absl::Time now);
-  void OnAnswered(const gossip::Member& member, const Reply<ExchangeRootsResponse>& reply,
-                  absl::Duration took);
+  void OnAnswered(const gossip::Member& member, const Reply<ExchangeRootsResponse>& reply);
   void OnFailed(const gossip::Member& member, const Reply<ExchangeRootsResponse>& reply,
                 absl::Duration took);
 
   ProtocolState& state_;
   Listeners listeners_;
-  std::map<std::string, Link> links_;  // By endpoint, as an exchange is how its node is found out.
+  // By endpoint, as an exchange is how its node is found out.
+  std::map<std::string, Conversation> conversations_;
+  uint64_t clock_era_ = 0;  // The last one for which the exchanges were hurried.
   std::string listen_endpoint_;
   absl::Time load_noted_at_ = absl::InfinitePast();
   absl::Time busy_until_ = absl::InfinitePast();

@@ -21,7 +21,6 @@
 #include "gossip/members/address_book.h"
 #include "gossip/members/change.h"
 #include "gossip/members/epoch.h"
-#include "gossip/members/fitness.h"
 #include "gossip/members/floor_check.h"
 #include "gossip/members/founding.h"
 #include "gossip/members/transfer.h"
@@ -423,7 +422,6 @@ void Seating::Describe() {
 
   gossip::PhaseFacts facts = GatherFacts(*file);
   facts.disk = store.disk().state();
-  facts.is_dispensable = gossip::IsDispensable(state_.peer_marks);
   state_.phase = gossip::PhaseOf(facts);
   gossip::DescribePhase(facts, own);
   if (own.is_recovering && !facts.is_removed) unsafe_through_.reset();

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <filesystem>
 #include <memory>
-#include <system_error>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -13,6 +11,7 @@
 #include "absl/types/optional.h"
 #include "base/digest.h"
 #include "base/program_version.h"
+#include "gossip/condition.h"
 #include "gossip/marks/audit.h"
 #include "gossip/marks/level.h"
 #include "merkle/tree.h"
@@ -23,12 +22,13 @@
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/replica_types.h"
+#include "node/report/condition_board.h"
 #include "node/report/epoch_status.h"
 #include "node/report/redis_report.h"
 #include "node/rpc/grpc_consistency.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/store/key_totals.h"
-#include "node/threads/backup_problem.h"
+#include "node/threads/disk_space.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/transport_security.h"
 #include "node/wire/wire_values.h"
@@ -138,11 +138,39 @@ void ReportConnections(const Serving& serving, v1::StatusResponse& message) {
 }
 
 void ReportDisk(const Serving& serving, v1::StatusResponse& message) {
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(serving.data_directory, error);
-  if (error) return;
-  message.set_disk_free_bytes(space.available);
-  message.set_disk_bytes(space.capacity);
+  const absl::optional<DiskSpace> space = FindDiskSpace(*serving.replica, serving.data_directory);
+  if (!space.has_value()) return;
+  message.set_disk_free_bytes(space->free_bytes);
+  message.set_disk_bytes(space->disk_bytes);
+}
+
+void AddCondition(const gossip::Condition& condition, const gossip::Fitness& fitness,
+                  v1::Conditions& message) {
+  using Urgency = gossip::ConditionTraits::Urgency;
+  const gossip::ConditionTraits& traits = TraitsOf(condition.kind);
+  v1::Condition& added = *message.add_items();
+  added.set_kind(std::string(traits.name));
+  added.set_member(absl::Utf8SafeCHexEscape(condition.member));
+  // It may name a path, in which any bytes may stand.
+  added.set_text(absl::Utf8SafeCHexEscape(Describe(condition)));
+  added.set_since_ms(absl::ToUnixMillis(condition.since));
+  if (traits.urgency != Urgency::kNone) {
+    added.set_urgency(traits.urgency == Urgency::kTask ? v1::URGENCY_TASK : v1::URGENCY_REMARK);
+  }
+  for (const gossip::Duty duty : gossip::kAllDuties) {
+    if (fitness.Bars(condition, duty)) added.add_bars(std::string(NameOf(duty)));
+  }
+}
+
+void AddConditions(const Serving& serving, v1::StatusResponse& message) {
+  const NodeConditions found = serving.conditions->Look();
+  v1::Conditions& conditions = *message.mutable_conditions();
+  conditions.set_ready(found.is_ready());
+  for (const gossip::Condition& each : found.own.conditions) {
+    AddCondition(each, found.own, conditions);
+    if (TraitsOf(each.kind).events.begin == "clock_wrong") message.set_clock_problem(each.detail);
+  }
+  for (const gossip::Condition& each : found.of_peers) AddCondition(each, {}, conditions);
 }
 
 std::string InWords(const storage::DamagedRange& range) {
@@ -247,8 +275,10 @@ void AddBackups(const Serving& serving, v1::StatusResponse& message) {
   restore.set_replaced_key_count(restored->replaced_key_count);
 }
 
-// Says who signs, for which cluster, by which clock, and for how long it is believed.
+// Says who signs, for which cluster, by which clock, in which condition, and for how long it is
+// believed.
 void AddIdentity(const Serving& serving, v1::StatusResponse& message) {
+  AddConditions(serving, message);
   if (serving.redis != nullptr) *message.mutable_redis() = ReportRedis(serving);
   Replica& replica = *serving.replica;
   const storage::Engine& engine = replica.engine();
@@ -258,8 +288,7 @@ void AddIdentity(const Serving& serving, v1::StatusResponse& message) {
   message.set_node_id(engine.node_id());
   message.set_actor(static_cast<uint64_t>(engine.actor()));
   message.set_cluster_name(engine.cluster_name());
-  message.set_clock_error_ms(absl::ToInt64Milliseconds(replica.clock_error()));
-  message.set_clock_problem(replica.ClockProblem(WallNow()));
+  message.set_clock_error_ms(absl::ToInt64Milliseconds(replica.clock().error()));
   if (const TransportSecurity* const security = serving.callers->security()) {
     AddCertificates(*security, message);
   }
@@ -353,6 +382,7 @@ v1::StatusResponse ReportShortStatus(const Serving& serving) {
   if (!replica.CheckLevel(gossip::Level::kQuorum).ok()) {
     replication.set_quorum_problem("this node cannot serve the level quorum");
   }
+  message.mutable_conditions()->set_ready(serving.conditions->Look().is_ready());
   if (!CheckFitForBackup(replica, WallNow()).ok()) {
     message.mutable_backup()->set_problem("this node may lack writes of the others");
   }
@@ -469,12 +499,11 @@ absl::string_view SyncPolicyName(storage::SyncPolicy policy) {
 
 std::string IdToHex(uint64_t id) { return absl::StrCat(absl::Hex(id, absl::kZeroPad16)); }
 
-gossip::Troubles FindTroubles(const std::string& data_directory,
+gossip::Troubles FindTroubles(Replica& replica, const std::string& data_directory,
                               const TransportSecurity* security) {
   gossip::Troubles troubles;
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(data_directory, error);
-  troubles.is_disk_nearly_full = !error && gossip::IsNearlyFull(space.available, space.capacity);
+  const absl::optional<DiskSpace> space = FindDiskSpace(replica, data_directory);
+  troubles.is_disk_nearly_full = space.has_value() && space->is_nearly_full();
   if (security == nullptr) return troubles;
   const absl::Time end = security->credentials()->first_to_end().expires_at();
   if (end - WallNow() <= gossip::kRenewalNotice)

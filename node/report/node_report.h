@@ -49,7 +49,8 @@ std::string IdToHex(uint64_t id);
 
 // Returns what is wrong with the disk at `data_directory`, and with the certificate of `security`,
 // which may be null.
-gossip::Troubles FindTroubles(const std::string& data_directory, const TransportSecurity* security);
+gossip::Troubles FindTroubles(Replica& replica, const std::string& data_directory,
+                              const TransportSecurity* security);
 
 }  // namespace slipstream::node
 

@@ -2,11 +2,14 @@
 #ifndef SLIPSTREAM_NODE_RPC_CALLERS_H_
 #define SLIPSTREAM_NODE_RPC_CALLERS_H_
 
+#include <memory>
+
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "grpcpp/server_context.h"
+#include "node/rpc/local_callers.h"
 #include "node/tls/identity.h"
 #include "node/tls/transport_security.h"
 
@@ -31,8 +34,11 @@ class Callers {
 
   // Null: there is none.
   const TransportSecurity* security() const { return security_; }
+  // Shared, as a gateway may end its last call after the server has gone.
+  const std::shared_ptr<LocalCallers>& local() const { return local_; }
 
  private:
+  const std::shared_ptr<LocalCallers> local_ = std::make_shared<LocalCallers>();
   const TransportSecurity* const security_;
 };
 

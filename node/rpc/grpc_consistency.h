@@ -78,7 +78,7 @@ class GrpcConsistency final : private Client, public Consistency {
  private:
   const Grants& grants() const override { return call_.grants(); }
   absl::Time deadline() const override;
-  bool is_gone() const override { return call_.context().IsCancelled(); }
+  bool is_gone() const override { return call_.is_gone(); }
   std::string connection() const override { return call_.context().peer(); }
   absl::Status Hold(size_t bytes) override {
     return ticket_ == nullptr ? absl::OkStatus() : ticket_->AddBytes(bytes);

@@ -35,6 +35,9 @@ class GrpcServedCall : public ServedCall {
   // Returns what to finish the call with.
   grpc::Status Conclude(const absl::Status& status, Timing timing) const;
 
+  // As storage::Caller::is_gone.
+  bool is_gone() const { return context_.IsCancelled() || callers_.local()->IsGone(context_); }
+
   grpc::CallbackServerContext& context() const { return context_; }
 
  private:

@@ -32,6 +32,7 @@
 
 namespace slipstream::node {
 
+class ConditionBoard;
 class Edge;
 class Fleet;
 namespace redis {
@@ -64,6 +65,7 @@ struct Serving {
   Edge* edge = nullptr;                   // Null unless the node mirrors a prefix.
   Fleet* fleet = nullptr;
   redis::Port* redis = nullptr;  // Null without --redis-listen.
+  ConditionBoard* conditions = nullptr;
   SnapshotSaver* snapshots = nullptr;
   CallRecords* records = nullptr;
   ConnectionAcceptor* connections = nullptr;

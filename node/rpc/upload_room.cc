@@ -2,12 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <filesystem>
-#include <system_error>
 
 #include "base/error_reason.h"
-#include "gossip/marks/troubles.h"
 #include "node/mirror/anchor.h"
+#include "node/threads/disk_space.h"
 
 namespace slipstream::node {
 namespace {
@@ -27,13 +25,8 @@ bool UploadsValues(const v1::TransactRequest& request) {
 
 absl::Status CheckRoomForUpload(const Serving& serving, const v1::TransactRequest& request) {
   if (!UploadsValues(request)) return absl::OkStatus();
-  std::error_code unknown;
-  const std::filesystem::space_info space = std::filesystem::space(serving.data_directory, unknown);
-  // The log takes its space a segment at a time, and ahead of its need.
-  const uint64_t ahead_bytes = std::min<uint64_t>(
-      {2 * serving.replica->options().storage.segment_bytes, space.capacity / 4, space.available});
-  if (unknown || !gossip::IsNearlyFull(space.available - ahead_bytes, space.capacity))
-    return absl::OkStatus();
+  const absl::optional<DiskSpace> space = FindDiskSpace(*serving.replica, serving.data_directory);
+  if (!space.has_value() || !space->is_nearly_full()) return absl::OkStatus();
   return base::WithReason(
       absl::ResourceExhaustedError(
           "its disk is nearly full, and the rest is kept for its own clients; give it room"),

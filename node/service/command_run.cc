@@ -128,7 +128,7 @@ class Attempt {
     absl::Status verdict;
     if (command_.kind == Kind::kCompare) {
       storage::Lsn lsn = 0;
-      verdict = service_.Transact(preconditions, {}, now_, &lsn).status();
+      verdict = service_.Transact(command_.caller, preconditions, {}, now_, &lsn).status();
     } else {
       const absl::StatusOr<Effect> written =
           Write(preconditions,
@@ -167,8 +167,9 @@ class Attempt {
     storage::HlcRange within;
     if (lead_.term != 0) within = {.after = lead_.begin, .through = lead_.end};
     storage::Lsn lsn = 0;
-    SLIP_ASSIGN_OR_RETURN(const storage::WriteResult written,
-                          service_.Transact(preconditions, {mutation}, now_, &lsn, within));
+    SLIP_ASSIGN_OR_RETURN(
+        const storage::WriteResult written,
+        service_.Transact(command_.caller, preconditions, {mutation}, now_, &lsn, within));
     return Effect{.wrote = Effect::Wrote::kCommand,
                   .result = {.found = mutation.kind == storage::Mutation::Kind::kPut,
                              .version = written.versions.front(),

@@ -68,8 +68,6 @@ void Consistency::AwaitMet(Then then) const {
             AwaitMet(std::move(then));
           });
     }
-    // Nothing is written for a client that has given up meanwhile.
-    if (client_.is_gone()) return then(absl::CancelledError("the client is gone"));
     service_.host->RunOnReader(std::move(then));
   };
   service.replica->Admit(given_, level_, Patience(), std::move(go_on));

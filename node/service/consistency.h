@@ -24,6 +24,7 @@
 #include "node/service/host.h"
 #include "node/service/service.h"
 #include "storage/entry.h"
+#include "storage/io/caller.h"
 
 namespace slipstream::node {
 
@@ -33,15 +34,12 @@ inline constexpr absl::Duration kWaitWithoutDeadline = absl::Seconds(5);
 inline constexpr absl::Duration kWaitMax = absl::Seconds(30);
 
 // Who has made a call, as its protocol knows. Thread-safe.
-class Client {
+class Client : public storage::Caller {
  public:
-  virtual ~Client() = default;
   // The keys that it may use. Each call checks that before it reads, writes or waits.
   virtual const Grants& grants() const = 0;
   // By the host's clock; the infinite future if there is none.
   virtual absl::Time deadline() const = 0;
-  // Whether nobody waits for the answer any more.
-  virtual bool is_gone() const = 0;
   // What the calls of one connection share. Asked only while the node outruns a peer.
   virtual std::string connection() const { return ""; }
   // The call holds `bytes` more until it ends. An error refuses that, and ends it.
@@ -73,9 +71,12 @@ class Consistency {
   // For a request that turns out to write nothing.
   void DropLevel() { level_ = gossip::Level::kOne; }
 
-  // Whether the call may begin: the node has the writes of the token, and the level can be had. A
-  // write also waits while the host is waking.
-  bool IsMet() const { return service_.replica->Admits(given_, level_) && !AwaitsWaking(); }
+  // Whether the call may begin: the node has the writes of the token, the level can be had, and no
+  // verdict on the clock is awaited. A write also waits while the host is waking.
+  bool IsMet() const {
+    service_.host->Now();  // A reading lets the node find out that its clock has moved.
+    return service_.replica->Admits(given_, level_) && !AwaitsWaking();
+  }
   // Runs `then` on a reader when it may, or with why not: errors as Replica::Admit.
   void AwaitMet(Then then) const;
   // The same, but at once and without an allocation if it may now.

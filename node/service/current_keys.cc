@@ -32,13 +32,8 @@ struct KeyErrand {
   void Charge(absl::Time begin, absl::Duration least) {
     time_left -= std::max(consistency.service().host->Now() - begin, least);
   }
-  // Lets the call begin.
-  void End(const absl::Status& status) {
-    const bool is_gone = status.ok() && consistency.client().is_gone();
-    then(is_gone ? absl::CancelledError("the client is gone") : status);
-  }
-  // The same without a repair.
-  void GiveUp() { is_met ? End(absl::OkStatus()) : consistency.WhenMetOnReader(std::move(then)); }
+  // Lets the call begin without a repair.
+  void GiveUp() { is_met ? then(absl::OkStatus()) : consistency.WhenMetOnReader(std::move(then)); }
 
   const Consistency& consistency;
   Then then;
@@ -57,7 +52,7 @@ void AskSourcesAfterPause(KeyErrand errand) {
   Then go_on = [errand = std::move(errand), pause,
                 begin = service.host->Now()](const absl::Status& status) mutable {
     errand.Charge(begin, pause);
-    status.ok() ? AskSources(std::move(errand)) : errand.End(status);
+    status.ok() ? AskSources(std::move(errand)) : errand.then(status);
   };
   auto done = [&service, go_on = std::move(go_on)](const absl::Status&, auto) mutable {
     service.host->RunOnReader(std::move(go_on));
@@ -86,7 +81,7 @@ void AskSources(KeyErrand errand) {
   auto conclude = [begin = host->Now(),
                    errand = std::move(errand)](const ReadThrough::Outcome& outcome) mutable {
     if (!outcome.ok() || *outcome == ReadThrough::Result::kRepaired)
-      return errand.End(outcome.status());
+      return errand.then(outcome.status());
     if (*outcome == ReadThrough::Result::kUnanswered) return errand.GiveUp();
     errand.Charge(begin, absl::ZeroDuration());
     AskSourcesAfterPause(std::move(errand));
@@ -107,7 +102,7 @@ void WhenKeysAreCurrent(const Consistency& consistency, absl::Span<const absl::s
   for (const absl::string_view key : keys.subspan(0, kFetchKeyIdsMax))
     errand.key_ids.push_back(base::KeyIdOf(key));
   Then begin = [&service, errand = std::move(errand)](const absl::Status& status) mutable {
-    if (!status.ok()) return errand.End(status);
+    if (!status.ok()) return errand.then(status);
     // The other half of the client's time is left for the call itself.
     errand.time_left =
         std::min(errand.consistency.Patience() / 2,

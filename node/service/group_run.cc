@@ -117,7 +117,7 @@ void GroupRun::Gather(const Operation& operation) {
 bool GroupRun::WriteGathered() {
   if (gathered_.empty()) return true;
   const absl::StatusOr<storage::WriteResult> result =
-      service_.Write(gathered_, storage::Atomicity::kEach);
+      service_.Write(&consistency_.client(), gathered_, storage::Atomicity::kEach);
   const size_t first = written_.size() - gathered_.size();
   for (size_t index = 0; index < gathered_.size(); ++index) {
     OperationResult& outcome = results_[written_[first + index]];

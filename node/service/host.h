@@ -51,11 +51,15 @@ class Host {
   // Has the replica's protocol path tick soon.
   virtual void WakeProtocol() = 0;
 
+  // A process that has not run for so long has stood still, and clients may have given up.
+  static constexpr absl::Duration kStallMin = absl::Milliseconds(750);
   // For so long after the process has stood still, it may not know yet which clients have gone.
   static constexpr absl::Duration kWakingTime = absl::Milliseconds(400);
   // How long ago the process has last stood still.
   virtual absl::Duration TimeAwake() { return absl::InfiniteDuration(); }
   bool IsWaking() { return TimeAwake() < kWakingTime; }
+  // For a minute it may still lack what the others took meanwhile, and find old requests.
+  bool HasStalledLately() { return TimeAwake() < absl::Minutes(1); }
   // Runs `then`, which must be short, when it is no longer waking.
   virtual void RunWhenAwake(Then then) { then(absl::OkStatus()); }
   // Notes what `connection` has written while the node outruns a peer. Returns whether it is among

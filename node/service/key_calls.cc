@@ -23,9 +23,6 @@
 namespace slipstream::node {
 namespace {
 
-// For so long after a stall, a node may still lack what the others took meanwhile.
-constexpr absl::Duration kCatchingUpTime = absl::Minutes(1);
-
 using Reads = std::vector<storage::ReadResult>;
 
 // Runs `done` with `result` when that may leave the node.
@@ -101,7 +98,7 @@ void WriteWhenMet(Consistency& consistency, Write write, Done<Versions> done) {
   if (consistency.IsMet()) {
     absl::StatusOr<storage::WriteResult> written = [&] {
       const storage::Nonblocking nonblocking;
-      return write(consistency.service());
+      return write(consistency.service(), consistency.client());
     }();
     if (!storage::IsWouldBlock(written.status()))
       return AnswerWrite(consistency, std::move(written), std::move(done));
@@ -109,13 +106,11 @@ void WriteWhenMet(Consistency& consistency, Write write, Done<Versions> done) {
   consistency.WhenMetOnWriter([&consistency, write = std::move(write),
                                done = std::move(done)](const absl::Status& met) mutable {
     if (!met.ok()) return done(met);
-    // It may have waited long for a writer, and its client have written elsewhere since.
-    if (consistency.client().is_gone()) return done(absl::CancelledError("the client is gone"));
-    AnswerWrite(consistency, write(consistency.service()), std::move(done));
+    AnswerWrite(consistency, write(consistency.service(), consistency.client()), std::move(done));
   });
 }
 
-absl::StatusOr<storage::WriteResult> WriteIf(const Service& service,
+absl::StatusOr<storage::WriteResult> WriteIf(const Service& service, const Client& client,
                                              absl::Span<const storage::Precondition> preconditions,
                                              absl::Span<const Operation> operations,
                                              storage::Lsn* lsn) {
@@ -125,7 +120,7 @@ absl::StatusOr<storage::WriteResult> WriteIf(const Service& service,
   const absl::Time now = service.host->Now();
   SLIP_ASSIGN_OR_RETURN(const std::vector<storage::Mutation> mutations,
                         MutationsOf(operations, now));
-  return service.Transact(preconditions, mutations, now, lsn);
+  return service.Transact(&client, preconditions, mutations, now, lsn);
 }
 
 // Runs `done` with `refusal`, which tells of records, when those are durable.
@@ -253,10 +248,11 @@ void ServeWrite(Consistency& consistency, Operation operation, Done<Versions> do
   const absl::Status granted = CheckGrants({&operation, 1}, consistency.client().grants());
   if (!granted.ok()) return done(granted);
   auto write = [operation = std::move(operation)](
-                   const Service& service) -> absl::StatusOr<storage::WriteResult> {
+                   const Service& service,
+                   const Client& client) -> absl::StatusOr<storage::WriteResult> {
     SLIP_ASSIGN_OR_RETURN(const storage::Mutation mutation,
                           MutationOf(operation, service.host->Now()));
-    return service.Write({&mutation, 1}, storage::Atomicity::kEach);
+    return service.Write(&client, {&mutation, 1}, storage::Atomicity::kEach);
   };
   WriteWhenMet(consistency, std::move(write), std::move(done));
 }
@@ -266,10 +262,11 @@ void ServeBatch(Consistency& consistency, std::vector<Operation> operations, Don
   if (!granted.ok()) return done(granted);
   if (operations.empty()) consistency.DropLevel();
   auto write = [operations = std::move(operations)](
-                   const Service& service) -> absl::StatusOr<storage::WriteResult> {
+                   const Service& service,
+                   const Client& client) -> absl::StatusOr<storage::WriteResult> {
     SLIP_ASSIGN_OR_RETURN(const std::vector<storage::Mutation> mutations,
                           MutationsOf(operations, service.host->Now()));
-    return service.Write(mutations, storage::Atomicity::kAll);
+    return service.Write(&client, mutations, storage::Atomicity::kAll);
   };
   WriteWhenMet(consistency, std::move(write), std::move(done));
 }
@@ -293,13 +290,13 @@ void ServeTransact(Consistency& consistency, std::vector<storage::Precondition> 
     const Service& service = consistency.service();
     storage::Lsn lsn = 0;
     absl::StatusOr<storage::WriteResult> written =
-        WriteIf(service, preconditions, operations, &lsn);
+        WriteIf(service, consistency.client(), preconditions, operations, &lsn);
     if (written.ok()) return AnswerWrite(consistency, std::move(written), std::move(done));
     Refuse(service, lsn, written.status(), std::move(done));
   };
   // A node that has stood still would hold the conditions against the past.
   if (!keys.empty() && consistency.level() != gossip::Level::kOne &&
-      consistency.service().host->TimeAwake() < kCatchingUpTime) {
+      consistency.service().host->HasStalledLately()) {
     return WhenCaughtUp(consistency, [&consistency, transact = std::move(transact)](
                                          const absl::Status& caught_up) mutable {
       caught_up.ok() ? consistency.WhenMetOnReader(std::move(transact)) : transact(caught_up);
@@ -316,6 +313,7 @@ void ServeCommand(Consistency& consistency, Command command, Done<CommandResult>
   // Even a serial read may have to write its key again.
   const absl::Status granted = consistency.client().grants().CheckKey(command.key, Access::kWrite);
   if (!granted.ok()) return done(granted);
+  command.caller = &consistency.client();
   if (!consistency.is_serial()) {
     const std::string key = command.key;
     return WhenKeysAreCurrent(consistency, {key}, Consistency::Use::kWrite,

@@ -115,6 +115,51 @@ TEST_F(KeyCallsTest, AfterAStallAWriteWaitsAndIsMadeOnlyIfItsClientIsStillThere)
   }
 }
 
+TEST_F(KeyCallsTest, NoKindOfWriteIsMadeForAClientThatHasGone) {
+  is_gone_ = true;
+  const Operation put{.key = "k", .value = "1"};
+  const auto expect_refused = [this] {
+    EXPECT_TRUE(storage::IsCallerGone(std::exchange(answer_, {}).value()));
+    EXPECT_EQ(cluster_.Get(0, "k"), absl::nullopt);
+  };
+  ServeWrite(consistency_, put, Answer());
+  expect_refused();
+  ServeBatch(consistency_, {put}, Answer());
+  expect_refused();
+  ServeTransact(consistency_, {}, {put}, Answer());
+  expect_refused();
+  ServeCommand(consistency_, {.kind = Command::Kind::kIncrement, .key = "k", .by = 1}, Answer());
+  expect_refused();
+  storage::Engine& engine = cluster_.at(0).engine();
+  storage::WriteStream stream(&engine);
+  ASSERT_OK(engine.Stream({{.key = "k", .value = "1"}}, stream));
+  storage::Lsn lsn = 0;
+  answer_ = service_.CommitStream(this, {}, stream, &lsn).status();
+  expect_refused();
+}
+
+TEST_F(KeyCallsTest, AHalfCloseCountsOnlyAfterAWaitAStallOrAPartition) {
+  EXPECT_FALSE(service_.DistrustsHalfClose(kStallMin));
+  EXPECT_TRUE(service_.DistrustsHalfClose(kStallMin + absl::Milliseconds(1)));
+  time_awake_ = absl::Seconds(59);
+  EXPECT_TRUE(service_.DistrustsHalfClose({}));
+  time_awake_ = absl::Seconds(61);
+  EXPECT_FALSE(service_.DistrustsHalfClose({}));
+  cluster_.Isolate(1, true);
+  cluster_.Run(absl::Seconds(10));
+  cluster_.Isolate(1, false);
+  cluster_.Run(absl::Seconds(50));
+  EXPECT_TRUE(service_.DistrustsHalfClose({}));
+  cluster_.Run(absl::Seconds(20));
+  EXPECT_FALSE(service_.DistrustsHalfClose({}));
+}
+
+TEST_F(KeyCallsTest, AHalfCloseNeverCountsAtANodeAlone) {
+  ReplicaCluster alone(1);
+  alone.Step();
+  EXPECT_FALSE(alone.service(0).DistrustsHalfClose(absl::Hours(1)));
+}
+
 TEST_F(KeyCallsTest, AForeignKeyIsRefusedBeforeAnyWait) {
   grants_ = *Grants::Limit(Role::kWriter, {{Access::kWrite, "own/"}});
   cluster_.Isolate(1, true);

@@ -15,7 +15,7 @@
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "base/key_id.h"
-#include "gossip/marks/disk_state.h"
+#include "gossip/condition.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/key_poll.h"
 #include "gossip/marks/level.h"
@@ -25,15 +25,10 @@
 #include "node/service/level_read.h"
 #include "node/store/disk_watch.h"
 #include "node/store/scope.h"
+#include "storage/io/caller.h"
 
 namespace slipstream::node {
 namespace {
-
-// Its reason is one that makes every released client try another node.
-absl::Status RefusalForHangingDisk() {
-  return base::WithReason(absl::UnavailableError(gossip::DiskHangsError().message()),
-                          gossip::kReasonLevelUnreachable);
-}
 
 // So often a call begins anew, as a window has passed or a term has ended.
 constexpr int kSerialTriesMax = 64;
@@ -44,17 +39,19 @@ enum class Thread { kReader, kAny };
 enum class Company { kAlone, kInBatch };
 
 // Shared by its steps, of which one runs at a time.
-class SerialCall : public std::enable_shared_from_this<SerialCall> {
+class SerialCall : public std::enable_shared_from_this<SerialCall>, public storage::Caller {
  public:
   SerialCall(const Service* service, Command command, Company company, Done<CommandResult> done)
       : service_(*service),
         command_(std::move(command)),
         company_(company),
         deadline_(service->host->Now() + command_.timeout),
+        client_(std::exchange(command_.caller, this)),
         done_(std::move(done)) {}
 
   void Begin(Thread thread) {
-    if (service_.replica->store().disk().hangs()) return done_(RefusalForHangingDisk());
+    if (const absl::Status fit = service_.replica->CheckDuty(gossip::Duty::kWrite); !fit.ok())
+      return done_(fit);
     lead_ = service_.replica->lead();
     if (lead_.term == 0) return Forward();
     if (!service_.replica->Admits(command_.token, gossip::Level::kOne)) return AwaitToken();
@@ -68,6 +65,11 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
   }
 
  private:
+  // Of a command that another node has forwarded, only the time that it waits is known.
+  bool is_gone() const override {
+    return (client_ != nullptr && client_->is_gone()) || service_.host->Now() > deadline_;
+  }
+
   // It never grows, whatever the wall clock does.
   absl::Duration TimeLeft() {
     return command_.timeout =
@@ -159,6 +161,7 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
     if (absl::IsDataLoss(effect.status()) && !has_read_at_quorum_) {
       return is_polled ? ReadAtQuorum() : Poll();
     }
+    if (storage::IsCallerGone(effect.status())) return done_(NotServed(effect.status().message()));
     if (!effect.ok()) return done_(effect.status());
     if (effect->needs_poll) return Poll();
     effect_ = *std::move(effect);
@@ -217,6 +220,7 @@ class SerialCall : public std::enable_shared_from_this<SerialCall> {
   Command command_;
   const Company company_;
   const absl::Time deadline_;
+  const storage::Caller* const client_;  // May be null.
   Done<CommandResult> done_;
   int try_count_ = 0;
   gossip::Lead lead_;  // Of this try.

@@ -3,9 +3,11 @@
 #include <memory>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "gossip/condition.h"
 #include "storage/engine/write_stream.h"
 #include "storage/quoted_key.h"
 
@@ -39,7 +41,26 @@ Shortfall LagOf(Replica& replica) {
   return Shortfall::kNone;
 }
 
+absl::StatusOr<storage::WriteResult> Sign(
+    const Service& service, const storage::Caller* caller,
+    absl::FunctionRef<absl::StatusOr<storage::WriteResult>()> write) {
+  // The call has waited for the clock at its start, but a doubt may have come since.
+  if (caller != nullptr && service.replica->clock().is_awaited())
+    return gossip::RefusalFor({gossip::Condition::Kind::kClockUnproven});
+  const storage::OnBehalfOf on_behalf(caller);
+  absl::StatusOr<storage::WriteResult> result = write();
+  // A write that failed may have held the pushes of others up.
+  if (service.replica->has_outgoing()) service.host->WakeProtocol();
+  return result;
+}
+
 }  // namespace
+
+bool Service::DistrustsHalfClose(absl::Duration waited) const {
+  // Without peers there is no other node at which the client could have saved.
+  return replica->has_peers() &&
+         (waited > Host::kStallMin || host->HasStalledLately() || replica->was_cut_off_lately());
+}
 
 absl::Status Service::CheckWritable(absl::string_view key) const {
   for (const storage::ListRange& each : mirrored) {
@@ -65,40 +86,40 @@ ReadView Service::Read() const {
   return {std::move(parts), now};
 }
 
-absl::StatusOr<storage::WriteResult> Service::Write(absl::Span<const storage::Mutation> mutations,
+absl::StatusOr<storage::WriteResult> Service::Write(const storage::Caller* caller,
+                                                    absl::Span<const storage::Mutation> mutations,
                                                     storage::Atomicity atomicity) const {
   SLIP_RETURN_IF_ERROR(CheckAllWritable(*this, mutations));
-  absl::StatusOr<storage::WriteResult> result = replica->Write(mutations, atomicity, host->Now());
+  const absl::Time now = host->Now();
+  absl::StatusOr<storage::WriteResult> result =
+      Sign(*this, caller, [&] { return replica->Write(mutations, atomicity, now); });
   if (result.ok()) host->OnWritten(mutations, atomicity, *result);
-  // One that failed may have held the pushes of others up.
-  if (replica->has_outgoing()) host->WakeProtocol();
   return result;
 }
 
 absl::StatusOr<storage::WriteResult> Service::Transact(
-    absl::Span<const storage::Precondition> preconditions,
+    const storage::Caller* caller, absl::Span<const storage::Precondition> preconditions,
     absl::Span<const storage::Mutation> mutations, absl::Time now, storage::Lsn* lsn,
     const storage::HlcRange& within) const {
   *lsn = 0;
   SLIP_RETURN_IF_ERROR(CheckAllWritable(*this, mutations));
-  absl::StatusOr<storage::WriteResult> result =
-      replica->Transact(preconditions, mutations, now, lsn, within);
+  absl::StatusOr<storage::WriteResult> result = Sign(
+      *this, caller, [&] { return replica->Transact(preconditions, mutations, now, lsn, within); });
   if (result.ok()) host->OnWritten(mutations, storage::Atomicity::kAll, *result);
-  if (replica->has_outgoing()) host->WakeProtocol();
   return result;
 }
 
 absl::StatusOr<storage::WriteResult> Service::CommitStream(
-    absl::Span<const storage::Precondition> preconditions, storage::WriteStream& stream,
-    storage::Lsn* lsn) const {
+    const storage::Caller* caller, absl::Span<const storage::Precondition> preconditions,
+    storage::WriteStream& stream, storage::Lsn* lsn) const {
   *lsn = 0;
   for (size_t index = 0; index < stream.keys.size(); ++index) {
     SLIP_RETURN_IF_ERROR(CheckWritable(stream.keys[index]));
   }
+  const absl::Time now = host->Now();
   absl::StatusOr<storage::WriteResult> result =
-      replica->CommitStream(preconditions, stream, host->Now(), lsn);
+      Sign(*this, caller, [&] { return replica->CommitStream(preconditions, stream, now, lsn); });
   if (result.ok()) host->OnStreamed(stream.bytes);
-  if (replica->has_outgoing()) host->WakeProtocol();
   return result;
 }
 

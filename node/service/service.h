@@ -22,6 +22,7 @@
 #include "node/service/host.h"
 #include "storage/engine_results.h"
 #include "storage/entry.h"
+#include "storage/io/caller.h"
 #include "storage/options.h"
 #include "storage/precondition.h"
 
@@ -45,17 +46,22 @@ struct Service {
   // Returns the gate through which a call reads. It never waits.
   ReadView Read() const;
 
+  // Whether a client that has closed its sending half counts as gone, when its request has `waited`
+  // so long at this node. At a sound node it does not, so that tools like nc work.
+  bool DistrustsHalfClose(absl::Duration waited) const;
+
   // The next four are the replica's. They also see to it that what was written gets to the disk
-  // and to the peers.
-  absl::StatusOr<storage::WriteResult> Write(absl::Span<const storage::Mutation> mutations,
+  // and to the peers. They write nothing once `caller` has gone, which is null for the node itself.
+  absl::StatusOr<storage::WriteResult> Write(const storage::Caller* caller,
+                                             absl::Span<const storage::Mutation> mutations,
                                              storage::Atomicity atomicity) const;
   absl::StatusOr<storage::WriteResult> Transact(
-      absl::Span<const storage::Precondition> preconditions,
+      const storage::Caller* caller, absl::Span<const storage::Precondition> preconditions,
       absl::Span<const storage::Mutation> mutations, absl::Time now, storage::Lsn* lsn,
       const storage::HlcRange& within = {}) const;
   absl::StatusOr<storage::WriteResult> CommitStream(
-      absl::Span<const storage::Precondition> preconditions, storage::WriteStream& stream,
-      storage::Lsn* lsn) const;
+      const storage::Caller* caller, absl::Span<const storage::Precondition> preconditions,
+      storage::WriteStream& stream, storage::Lsn* lsn) const;
   // `wait` ends on the protocol path, where it must be short.
   void Await(gossip::Wait wait) const;
 

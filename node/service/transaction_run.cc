@@ -60,11 +60,13 @@ absl::Status TransactionRun::RunOperation(const Operation& operation, Outcome& o
 }
 
 absl::Status TransactionRun::Commit(Outcome& outcome) {
+  const Client& client = consistency_.client();
   const auto write = [&](absl::Span<const storage::Precondition> preconditions,
                          absl::Span<const storage::Mutation> mutations,
                          storage::WriteStream* stream) {
-    if (stream != nullptr) return service_.CommitStream(preconditions, *stream, &outcome.lsn);
-    return service_.Transact(preconditions, mutations, service_.host->Now(), &outcome.lsn);
+    if (stream != nullptr)
+      return service_.CommitStream(&client, preconditions, *stream, &outcome.lsn);
+    return service_.Transact(&client, preconditions, mutations, service_.host->Now(), &outcome.lsn);
   };
   SLIP_ASSIGN_OR_RETURN(storage::WriteResult written, transaction_->CommitWith(write));
   consistency_.NoteWritten(written.versions, written.bytes);

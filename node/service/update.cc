@@ -130,7 +130,7 @@ void Update::VisitVersions(absl::FunctionRef<void(const base::Version&)> visit) 
   for (const auto& [name, key] : keys_) visit(key.state.version);
 }
 
-absl::StatusOr<storage::WriteResult> Update::Commit() const {
+absl::StatusOr<storage::WriteResult> Update::Commit(const storage::Caller& caller) const {
   storage::Lsn lsn = listed_lsn_;
   if (!has_written() && (!needs_snapshot_ || keys_.size() < 2)) {
     for (const auto& [name, key] : keys_) lsn = std::max(lsn, key.state.lsn);
@@ -147,7 +147,7 @@ absl::StatusOr<storage::WriteResult> Update::Commit() const {
                                        key.state.value, key.state.expires_at_ms};
   }
   SLIP_ASSIGN_OR_RETURN(storage::WriteResult result,
-                        service_.Transact(preconditions, mutations, now_, &lsn));
+                        service_.Transact(&caller, preconditions, mutations, now_, &lsn));
   result.lsn = std::max(lsn, listed_lsn_);
   return result;
 }

@@ -115,7 +115,7 @@ class Update {
   // Those of what it has read.
   void VisitVersions(absl::FunctionRef<void(const base::Version&)> visit) const;
   // Errors as Service::Transact. The result's lsn covers the reads too.
-  absl::StatusOr<storage::WriteResult> Commit() const;
+  absl::StatusOr<storage::WriteResult> Commit(const storage::Caller& caller) const;
   // Returns the commit of an update that has written, and has used only one key.
   Command AsCommand() const;
 

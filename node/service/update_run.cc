@@ -27,7 +27,7 @@ absl::Duration BriefWait(const Service& service) {
 // Returns `level` if it can be had, or else the next lower one that can.
 gossip::Level LevelAtHand(const Service& service, gossip::Level level) {
   for (const gossip::Level each : {level, gossip::Level::kQuorum}) {
-    if (service.replica->Admits({}, each)) return each;
+    if (service.replica->CheckLevel(each).ok()) return each;
   }
   return gossip::Level::kOne;
 }
@@ -52,7 +52,7 @@ bool HasMetOtherWrite(const absl::Status& status) {
 
 absl::StatusOr<UpdateResult> CommitHere(const Update& update, Consistency& consistency) {
   SLIP_RETURN_IF_ERROR(update.status());
-  SLIP_ASSIGN_OR_RETURN(const storage::WriteResult written, update.Commit());
+  SLIP_ASSIGN_OR_RETURN(const storage::WriteResult written, update.Commit(consistency.client()));
   if (update.has_written()) consistency.NoteWritten(written.versions, written.bytes);
   const bool adopts_reads = !update.has_written() && consistency.level() != gossip::Level::kOne;
   if (adopts_reads)

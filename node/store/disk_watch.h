@@ -7,6 +7,7 @@
 #define SLIPSTREAM_NODE_STORE_DISK_WATCH_H_
 
 #include <atomic>
+#include <cstdint>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -49,6 +50,10 @@ class DiskWatch {
   gossip::Troubles troubles() const ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status error() const ABSL_LOCKS_EXCLUDED(mutex_);
 
+  // As EngineStats::reserved_bytes, for those who must not wait for the engine.
+  void set_reserved_bytes(uint64_t bytes) { reserved_bytes_ = bytes; }
+  uint64_t reserved_bytes() const { return reserved_bytes_; }
+
   static constexpr absl::Duration kPeriod = absl::Milliseconds(250);
   // The disk hangs while one operation has lasted this long. Peers have given their calls up by
   // then.
@@ -62,6 +67,7 @@ class DiskWatch {
  private:
   std::atomic<gossip::DiskState> state_ = gossip::DiskState::kSound;
 
+  std::atomic<uint64_t> reserved_bytes_ = 0;
   mutable absl::Mutex mutex_;
   gossip::Troubles troubles_ ABSL_GUARDED_BY(mutex_);
   absl::Status error_ ABSL_GUARDED_BY(mutex_);

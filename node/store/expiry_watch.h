@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "gossip/clock_check.h"
 #include "node/store/expiry_schedule.h"
 #include "node/store/feed.h"
 #include "node/store/replica_list.h"
@@ -22,9 +23,9 @@
 namespace slipstream::node {
 
 struct ExpiryOptions {
-  absl::Duration grace = absl::Hours(1);             // As StoreOptions::expired_grace.
-  absl::Duration clock_skew_max = absl::Minutes(1);  // As that of ReplicaOptions.
-  size_t schedule_bytes_max = 16 << 20;              // Has room for a page of a ReplicaList.
+  absl::Duration grace = absl::Hours(1);                  // As StoreOptions::expired_grace.
+  absl::Duration clock_skew_max = gossip::kClockSkewMax;  // As that of ReplicaOptions.
+  size_t schedule_bytes_max = 16 << 20;                   // Has room for a page of a ReplicaList.
 };
 
 // OK if a client that has heard of all expiries up to `told` can go on at `store`. Else

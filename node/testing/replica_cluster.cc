@@ -422,4 +422,12 @@ void ReplicaCluster::Enqueue(size_t from, Outbox outbox) {
   for (auto& answer : outbox.answers) answer();
 }
 
+std::string ReplicaCluster::ClockProblem(size_t index) {
+  const gossip::Fitness fitness = at(index).FitnessAt(NowOf(index));
+  for (const gossip::Condition& each : fitness.conditions) {
+    if (TraitsOf(each.kind).events.begin == "clock_wrong") return each.detail;
+  }
+  return "";
+}
+
 }  // namespace slipstream::node

@@ -56,6 +56,8 @@ class ReplicaCluster {
   // For the calls of clients. Its disk takes no time.
   const Service& service(size_t index) const { return *nodes_[index].service; }
   bool is_up(size_t index) const { return nodes_[index].replica != nullptr; }
+  // What the node says is wrong with its clock; empty: nothing.
+  std::string ClockProblem(size_t index);
   storage::MemoryFileSystem& disk(size_t index) { return *nodes_[index].disk; }
   absl::Time now() const { return now_; }
   // What the clock of a replica shows: `now`, but for an offset. Set it while the replica is down.

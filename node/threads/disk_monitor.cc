@@ -9,11 +9,11 @@
 namespace slipstream::node {
 
 DiskMonitor::DiskMonitor(Replica* replica, const Maintenance* maintenance, StallWatch* stalls,
-                         absl::AnyInvocable<void()> on_change)
+                         absl::AnyInvocable<void()> on_look)
     : replica_(*replica),
       maintenance_(*maintenance),
       stalls_(*stalls),
-      on_change_(std::move(on_change)) {
+      on_look_(std::move(on_look)) {
   thread_ = std::thread([this] { Run(); });
 }
 
@@ -28,16 +28,14 @@ DiskMonitor::~DiskMonitor() {
 }
 
 void DiskMonitor::Run() {
-  std::pair told(gossip::DiskState::kSound, false);
   while (true) {
     stalls_.Beat(Uptime());
     {
       absl::MutexLock lock(&mutex_);
       if (stopped_.Await(&mutex_, absl::Condition(&stopping_), DiskWatch::kPeriod)) return;
     }
-    const gossip::DiskState state = replica_.store().disk().Look(FindSpace());
-    const std::pair found(state, replica_.stands_aside());
-    if (std::exchange(told, found) != found) on_change_();
+    replica_.store().disk().Look(FindSpace());
+    on_look_();
   }
 }
 

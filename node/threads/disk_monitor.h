@@ -18,10 +18,9 @@ namespace slipstream::node {
 class DiskMonitor {
  public:
   // Starts the thread, which also gives `stalls` its beats. All three must outlive the monitor.
-  // `on_change` runs on that thread when the disk's state or Replica::stands_aside has changed, and
-  // must not block.
+  // `on_look` runs on that thread after each look, and must not block.
   DiskMonitor(Replica* replica, const Maintenance* maintenance, StallWatch* stalls,
-              absl::AnyInvocable<void()> on_change);
+              absl::AnyInvocable<void()> on_look);
   ~DiskMonitor();
   DiskMonitor(const DiskMonitor&) = delete;
   DiskMonitor& operator=(const DiskMonitor&) = delete;
@@ -33,7 +32,7 @@ class DiskMonitor {
   Replica& replica_;
   const Maintenance& maintenance_;
   StallWatch& stalls_;
-  absl::AnyInvocable<void()> on_change_;
+  absl::AnyInvocable<void()> on_look_;
 
   absl::Mutex mutex_;
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;

@@ -184,6 +184,7 @@ void Maintenance::TellTroubles() {
   const absl::Duration now = SteadyNow();
   if (now < next_troubles_at_) return;
   next_troubles_at_ = now + kTroublesPeriod;
+  replica_->store().disk().set_reserved_bytes(replica_->engine().stats().reserved_bytes);
   replica_->store().disk().NoteTroubles(
       options_.find_troubles ? options_.find_troubles() : gossip::Troubles(),
       engine_error_.ok() ? scrub_error_ : engine_error_);

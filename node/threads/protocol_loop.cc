@@ -68,7 +68,7 @@ void ProtocolLoop::Run() {
     // A Wake from now on asks for another round: what it is about may come after this Tick.
     wake_requested_.store(false, std::memory_order_release);
     replica_->NoteClockLead(clock_.Now() - WallNow());
-    replica_->ObserveClocks(WallNow(), SteadyNow());
+    replica_->clock().Observe(WallNow(), SteadyNow(), TimeSuspended);
     if (peers.has_value()) replica_->SetPeers(*peers, clock_.Now());
     Outbox outbox;
     for (Reply& reply : replies) {

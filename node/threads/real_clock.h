@@ -16,6 +16,9 @@ absl::Duration SteadyNow();
 // As SteadyNow, but it also counts while the machine is suspended. Thread-safe.
 absl::Duration Uptime();
 
+// Returns for how long the machine has been suspended since it was booted. Thread-safe.
+inline absl::Duration TimeSuspended() { return Uptime() - SteadyNow(); }
+
 // The wall clock for those who need a time that never goes back: where the wall clock does, this
 // one goes on from there at the steady clock's pace. Not thread-safe; owned by one thread.
 class ForwardClock {

@@ -18,7 +18,7 @@ void RunOn(WorkerPool& pool, Then then) {
 
 absl::Time ServerHost::Now() {
   const absl::Time wall = WallNow();
-  if (parts_.replica->ObserveClocks(wall, SteadyNow())) WakeProtocol();
+  if (parts_.replica->clock().Observe(wall, SteadyNow(), TimeSuspended)) WakeProtocol();
   return wall;
 }
 

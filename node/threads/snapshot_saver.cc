@@ -11,12 +11,12 @@
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "gossip/condition.h"
 #include "gossip/marks/level.h"
 #include "node/backup/merkle_entry_hasher.h"
 #include "node/backup/origin_file.h"
 #include "node/files/marks_file.h"
 #include "node/store/replica_store.h"
-#include "node/threads/backup_problem.h"
 #include "storage/snapshot/snapshot_reader.h"
 
 namespace slipstream::node {
@@ -66,6 +66,15 @@ class BusyMark {
 };
 
 }  // namespace
+
+absl::Status CheckFitForBackup(const Replica& replica, absl::Time now) {
+  const gossip::Fitness fitness = replica.FitnessAt(now);
+  const gossip::Condition* const obstacle = fitness.Obstacle(gossip::Duty::kBackUp);
+  if (obstacle == nullptr) return absl::OkStatus();
+  const absl::Status refusal = RefusalFor(*obstacle);
+  const bool is_stale = obstacle->kind == gossip::Condition::Kind::kStale;
+  return is_stale ? refusal : base::WithReason(refusal, kReasonNodeBehind);
+}
 
 absl::StatusOr<PinnedSnapshot> SnapshotSaver::Pin(const SnapshotOrder& order) {
   ReplicaStore& store = replica_->store();

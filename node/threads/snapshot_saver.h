@@ -21,6 +21,10 @@
 
 namespace slipstream::node {
 
+// Says why a copy of the data of `replica` would lack keys or hold deleted ones, at the wall
+// clock's time `now`. UNAVAILABLE, with the reason NODE_STALE or NODE_BEHIND. Thread-safe.
+absl::Status CheckFitForBackup(const Replica& replica, absl::Time now);
+
 struct SnapshotOrder {
   absl::Time now;  // By the wall clock.
   IfBehind if_behind = IfBehind::kRefuse;

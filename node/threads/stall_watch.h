@@ -21,7 +21,7 @@ namespace slipstream::node {
 class StallWatch {
  public:
   // A longer time between two beats is a stall.
-  static constexpr absl::Duration kStallMin = absl::Milliseconds(750);
+  static constexpr absl::Duration kStallMin = Host::kStallMin;
 
   // To be called some times a second, by one thread that never waits for anything else.
   void Beat(absl::Duration now) ABSL_LOCKS_EXCLUDED(mutex_);

@@ -51,6 +51,7 @@ void TroublesToProto(const gossip::Troubles& troubles, v1::Troubles& message) {
   message.set_has_disk_errors(troubles.has_disk_errors);
   message.set_is_disk_nearly_full(troubles.is_disk_nearly_full);
   message.set_has_future_versions(troubles.has_future_versions);
+  message.set_has_wrong_clock(troubles.has_wrong_clock);
   message.set_certificate_ends_at_ms(troubles.certificate_ends_at_ms);
 }
 
@@ -59,6 +60,7 @@ gossip::Troubles TroublesFromProto(const v1::Troubles& message) {
           .has_disk_errors = message.has_disk_errors(),
           .is_disk_nearly_full = message.is_disk_nearly_full(),
           .has_future_versions = message.has_future_versions(),
+          .has_wrong_clock = message.has_wrong_clock(),
           .certificate_ends_at_ms = message.certificate_ends_at_ms()};
 }
 

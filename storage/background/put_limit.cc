@@ -13,6 +13,9 @@ constexpr uint64_t kSegmentsBeyondPuts = 3;
 
 void PutLimit::Update(const Space& space) {
   const uint64_t needed_bytes = space.headroom_bytes + kSegmentsBeyondPuts * space.segment_bytes;
+  const bool has_reserve = space.headroom_bytes != 0 && needed_bytes > space.unused_bytes;
+  reserved_bytes_.store(has_reserve ? needed_bytes - space.unused_bytes : 0,
+                        std::memory_order_relaxed);
   // Not every file system knows what is free, and a full one refuses by itself.
   is_reached_.store(space.headroom_bytes != 0 && space.free_bytes != 0 &&
                         space.free_bytes < needed_bytes &&

@@ -23,11 +23,14 @@ class PutLimit {
   void Update(const Space& space);
 
   bool is_reached() const { return is_reached_.load(std::memory_order_relaxed); }
-  // RESOURCE_EXHAUSTED (DISK_FULL) if it is.
+  // How much of what the file system calls free lies beyond the limit.
+  uint64_t reserved_bytes() const { return reserved_bytes_.load(std::memory_order_relaxed); }
+  // RESOURCE_EXHAUSTED (DISK_FULL) if it is reached.
   absl::Status Check() const;
 
  private:
   std::atomic<bool> is_reached_ = false;
+  std::atomic<uint64_t> reserved_bytes_ = 0;
 };
 
 }  // namespace slipstream::storage

@@ -272,6 +272,7 @@ EngineStats EngineImpl::stats() const {
       .remnant_bytes = compaction.remnant_bytes,
       .may_have_mortals = may_have_mortals,
       .lost_values = background.lost_values,
+      .reserved_bytes = help_.put_limit.reserved_bytes(),
   };
 }
 

@@ -13,6 +13,7 @@
 #include "storage/engine/engine_impl.h"
 #include "storage/format/compression.h"
 #include "storage/format/stream_commit.h"
+#include "storage/io/caller.h"
 
 namespace slipstream::storage {
 namespace {
@@ -183,6 +184,7 @@ absl::StatusOr<WriteResult> EngineImpl::CommitStream(absl::Span<const Preconditi
 // appended: then the dots were not given.
 absl::StatusOr<Lsn> EngineImpl::AppendCommit(StreamCommit& commit, absl::Time now,
                                              KeyDir::Exclusive& locked) {
+  SLIP_RETURN_IF_ERROR(OnBehalfOf::CheckCaller());
   SLIP_RETURN_IF_ERROR(CheckClock(std::max(clock_.last(), base::HlcFromTime(now))));
   for (StreamShard& dots : commit.shards) {
     KeyDir::Shard& shard = locked.shard(static_cast<uint8_t>(dots.shard));

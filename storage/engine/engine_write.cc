@@ -20,6 +20,7 @@
 #include "storage/ceilings.h"
 #include "storage/engine/engine_impl.h"
 #include "storage/engine/record_batch.h"
+#include "storage/io/caller.h"
 #include "storage/io/nonblocking.h"
 
 namespace slipstream::storage {
@@ -380,6 +381,7 @@ absl::StatusOr<bool> EngineImpl::MayUseRoomOfDeletes(const RecordBatch& batch) {
 // then the dots are given back, so that the next ones leave no gap.
 absl::StatusOr<Lsn> EngineImpl::AppendNew(RecordBatch& batch, AppendPurpose purpose, absl::Time now,
                                           const HlcRange& within, KeyDir::Exclusive& locked) {
+  SLIP_RETURN_IF_ERROR(OnBehalfOf::CheckCaller());
   const base::Hlc least = std::max({clock_.last(), base::HlcFromTime(now), within.after});
   SLIP_RETURN_IF_ERROR(CheckClock(least));
   SLIP_RETURN_IF_ERROR(CheckUpTo(least + 1, within.through));

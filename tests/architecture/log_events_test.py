@@ -19,6 +19,10 @@ def main() -> int:
   logged = set(re.findall(r"LogLevel::k\w+,\s*(?:\.name = )?" + EVENT, code))
   for either in re.findall(rf"LogLevel::k\w+,\s*\w+ \? {EVENT} : {EVENT}", code):
     logged.update(either)
+  # The table of conditions names the events of their beginning and their end.
+  table = (root / "gossip/condition.cc").read_text(encoding="utf-8")
+  for both in re.findall(rf"[eE]vents = {{{EVENT}(?:,\s*{EVENT})?", table):
+    logged.update(event for event in both if event)
   page = (root / "docs/log.md").read_text(encoding="utf-8")
   documented = set(
       re.findall(r"^\| `(\w+)` \| (?:info|warning|error)[a-z, ]* \|", page, re.MULTILINE))

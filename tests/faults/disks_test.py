@@ -70,7 +70,8 @@ class DisksTest(cluster.TestCase):
       self.assertIn(f'\nslipstream_peer_disk_trouble{{peer="{leader.endpoint}"}} 1\n',
                     ask(node, "/metrics"))
       self.assertTrue(is_healthy(node))
-    wait_until(lambda: f"FAIL  disk     it {words}" in ask(leader, "/readyz"), "not ready")
+    failure = f"FAIL  disk     the disk of this node {words}"
+    wait_until(lambda: failure in ask(leader, "/readyz"), "not ready")
     wait_until(lambda: not is_healthy(leader), "not healthy")
 
   def test_a_hanging_disk(self):
@@ -93,7 +94,7 @@ class DisksTest(cluster.TestCase):
     leader.disk.resume()
     self.assert_named(leader, others, "is very slow")
     self.assertIn("\nslipstream_disk_stalled 1\n", ask(leader, "/metrics"))
-    wait_until(lambda: "the disk is very slow" in leader.log(), "it is logged")
+    wait_until(lambda: "the disk of this node is very slow" in leader.log(), "it is logged")
 
   def test_a_full_disk(self):
     leader, others = self.replace_leader(Disk.fill)

@@ -52,7 +52,7 @@ void ExpectNoWrites(ReplicaCluster& cluster, size_t index, const std::string& wh
   }
   storage::Lsn lsn = 0;
   EXPECT_OK(cluster.at(index).Transact({}, {}, cluster.NowOf(index), &lsn)) << "it only compares";
-  EXPECT_THAT(cluster.at(index).ClockProblem(cluster.NowOf(index)), HasSubstr(why));
+  EXPECT_THAT(cluster.ClockProblem(index), HasSubstr(why));
 }
 
 void RestartWithClock(ReplicaCluster& cluster, size_t index, absl::Duration offset) {
@@ -97,7 +97,7 @@ TEST(ReplicaClockTest, AClockFarFromMostOthersSignsNothing) {
     ExpectNoWrites(cluster, 0, offset > absl::ZeroDuration() ? "is 3h ahead" : "is 3h behind");
     for (size_t other : {1, 2}) {
       EXPECT_OK(Write(cluster, other));
-      EXPECT_EQ(cluster.at(other).ClockProblem(cluster.now()), "");
+      EXPECT_EQ(cluster.ClockProblem(other), "");
       EXPECT_EQ(cluster.Seen(other, 0).clock_ahead, offset);
     }
   }
@@ -107,7 +107,7 @@ TEST(ReplicaClockTest, HalfASecondIsWorthAWordAndNoMore) {
   ReplicaCluster cluster(3);
   RestartWithClock(cluster, 0, absl::Milliseconds(700));
   cluster.Step();
-  EXPECT_THAT(cluster.at(0).ClockProblem(cluster.NowOf(0)), HasSubstr("700ms ahead"));
+  EXPECT_THAT(cluster.ClockProblem(0), HasSubstr("700ms ahead"));
   EXPECT_OK(Write(cluster, 0));
 }
 
@@ -125,22 +125,25 @@ TEST(ReplicaClockTest, ANodeAloneGoesOnWhateverItsClockSays) {
   RestartWithClock(cluster, 0, -absl::Hours(3));
   cluster.Step();
   EXPECT_OK(Write(cluster, 0));
-  EXPECT_EQ(cluster.at(0).ClockProblem(cluster.NowOf(0)), "");
+  EXPECT_EQ(cluster.ClockProblem(0), "");
 }
 
-TEST(ReplicaClockTest, ALeapStopsWritesAtOnceAlsoWhereNoPeerCanBeAsked) {
+// Sets the wall clock of node 0 while it runs. Returns whether it wants the clocks compared.
+bool StepClock(ReplicaCluster& cluster, absl::Duration offset) {
+  cluster.SetClock(0, offset);
+  return cluster.at(0).clock().Observe(cluster.NowOf(0), cluster.now() - absl::UnixEpoch(),
+                                       absl::ZeroDuration);
+}
+
+TEST(ReplicaClockTest, ALeapStopsWritesAtOnceAlsoIfItCutsTheNodeOff) {
   ReplicaCluster cluster(3);
   cluster.Run(absl::Seconds(3));
-  const auto step_clock = [&cluster](absl::Duration offset) {
-    cluster.SetClock(0, offset);
-    return cluster.at(0).ObserveClocks(cluster.NowOf(0), cluster.now() - absl::UnixEpoch());
-  };
-  EXPECT_FALSE(step_clock(absl::ZeroDuration()));
-  cluster.Isolate(0, true);
-  cluster.Run(absl::Seconds(20));
-  EXPECT_FALSE(step_clock(absl::Seconds(30)));
+  EXPECT_FALSE(StepClock(cluster, absl::ZeroDuration()));
+  EXPECT_FALSE(StepClock(cluster, absl::Seconds(30)));
   EXPECT_OK(Write(cluster, 0));
-  EXPECT_TRUE(step_clock(absl::Seconds(30) + absl::Hours(2)));
+
+  EXPECT_TRUE(StepClock(cluster, absl::Seconds(30) + absl::Hours(2)));
+  cluster.Isolate(0, true);
   ExpectNoWrites(cluster, 0, "is 2h ahead");
   cluster.Run(absl::Seconds(20));
   ExpectNoWrites(cluster, 0, "is 2h ahead");
@@ -152,13 +155,83 @@ TEST(ReplicaClockTest, ALeapStopsWritesAtOnceAlsoWhereNoPeerCanBeAsked) {
   EXPECT_OK(Write(cluster, 0));
 }
 
+TEST(ReplicaClockTest, ALeapAtANodeThatIsCutOffHoldsCallsForTwoSeconds) {
+  ReplicaCluster cluster(3);
+  cluster.Run(absl::Seconds(3));
+  StepClock(cluster, absl::ZeroDuration());
+  cluster.Isolate(0, true);
+  cluster.Run(absl::Seconds(20));
+  EXPECT_TRUE(StepClock(cluster, absl::Minutes(5)));
+  cluster.Run(absl::Seconds(1));
+  EXPECT_FALSE(cluster.at(0).Admits({}, gossip::Level::kOne));
+  cluster.Run(absl::Seconds(2));
+  EXPECT_TRUE(cluster.at(0).Admits({}, gossip::Level::kOne));
+  EXPECT_OK(Write(cluster, 0));
+}
+
+TEST(ReplicaClockTest, ANodeThatBootsAheadAdmitsNoCallBeforeItKnows) {
+  ReplicaCluster cluster(3);
+  cluster.Run(absl::Seconds(3));
+  RestartWithClock(cluster, 0, absl::Hours(2));
+  absl::optional<absl::Status> written;
+  cluster.at(0).Admit({}, gossip::Level::kOne, absl::Seconds(5),
+                      [&](const absl::Status&) { written = Write(cluster, 0); });
+  EXPECT_EQ(written, absl::nullopt);
+  cluster.Run(absl::Seconds(1));
+  EXPECT_EQ(base::ReasonOf(written.value()), base::kReasonClockWrong);
+}
+
+TEST(ReplicaClockTest, AWrongClockStaysWrongWhenItsWitnessesStop) {
+  ReplicaCluster cluster(3);
+  RestartWithClock(cluster, 0, absl::Hours(2));
+  cluster.Run(absl::Seconds(3));
+  for (size_t other : {1, 2}) cluster.Kill(other);
+  cluster.Run(absl::Seconds(20));
+  ExpectNoWrites(cluster, 0, "is 2h ahead");
+}
+
+TEST(ReplicaClockTest, AQuorumWriteOfAPausedMachineHasAnUnknownOutcome) {
+  ReplicaCluster cluster(3);
+  cluster.Run(absl::Seconds(5));
+  // Ten minutes pass for the others, and node 0 hears nothing of them.
+  for (size_t other : {1, 2}) cluster.SetClock(other, absl::Minutes(10));
+  cluster.Put(1, "key", "during the pause");
+  cluster.Put(2, "key", "during the pause");
+  const base::Version version = cluster.Put(0, "key", "after the pause").versions[0];
+  absl::optional<absl::Status> outcome;
+  cluster.at(0).Await({.token = {version},
+                       .level = gossip::Level::kQuorum,
+                       .timeout = absl::Seconds(5),
+                       .first_written = version.hlc,
+                       .done = [&](const absl::Status& status, auto) { outcome = status; }});
+  cluster.Run(absl::Seconds(2));
+  EXPECT_THAT(outcome.value(),
+              StatusIs(absl::StatusCode::kDeadlineExceeded, HasSubstr("a clock is wrong")));
+  ExpectNoWrites(cluster, 0, "behind");
+}
+
+TEST(ReplicaClockTest, ATroubleOfAllClocksLeavesAllNodesTheirClients) {
+  ReplicaCluster cluster(3);
+  for (size_t index : {0, 1, 2}) RestartWithClock(cluster, index, absl::Minutes(5));
+  cluster.Run(absl::Seconds(5));
+  cluster.Put(0, "key", "1");
+  cluster.Run(absl::Seconds(1));
+  for (size_t index : {0, 1, 2}) RestartWithClock(cluster, index, absl::ZeroDuration());
+  cluster.Run(absl::Seconds(15));
+  for (size_t index : {0, 1, 2}) {
+    const gossip::Fitness fitness = cluster.at(index).FitnessAt(cluster.now());
+    EXPECT_FALSE(fitness.Can(gossip::Duty::kWrite));
+    EXPECT_TRUE(fitness.Can(gossip::Duty::kTakeClients));
+  }
+}
+
 // The protocol's own time never goes back, the wall clock does.
 TEST(ReplicaClockTest, AClockThatWasSetRightIsMeasuredAsItIsNow) {
   ReplicaCluster cluster(3);
   RestartWithClock(cluster, 0, absl::Hours(1));
   cluster.at(0).NoteClockLead(absl::Hours(1));
   cluster.Step();
-  EXPECT_EQ(cluster.at(0).clock_error(), absl::ZeroDuration());
+  EXPECT_EQ(cluster.at(0).clock().error(), absl::ZeroDuration());
   EXPECT_OK(cluster.at(0).Write({kPut}, storage::Atomicity::kEach, cluster.now()));
 }
 

@@ -42,8 +42,7 @@ TEST_F(NonVotersTest, OneThatBootsCutOffWithItsClockBehindTakesWrites) {
   cluster_.Isolate(edge, true);
   Reboot(edge, absl::UnixEpoch() - cluster_.now());
   ASSERT_OK(CheckClock(edge));
-  EXPECT_THAT(cluster_.at(edge).ClockProblem(cluster_.NowOf(edge)),
-              HasSubstr("behind its last write"));
+  EXPECT_THAT(cluster_.ClockProblem(edge), HasSubstr("behind its last write"));
   cluster_.Put(edge, "first", "new");
   Rest();
   cluster_.Isolate(edge, false);

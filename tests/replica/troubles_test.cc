@@ -142,7 +142,7 @@ TEST_F(TroublesTest, StartingOverIsAdvisedOnlyWhileAMajorityHasNoVersionsFromThe
                                                 cluster_.now() + absl::Hours(2)));
     Settle();
   };
-  const auto advice = [this] { return cluster_.at(2).ClockProblem(cluster_.now()); };
+  const auto advice = [this] { return cluster_.ClockProblem(2); };
   write_ahead(2);
   EXPECT_THAT(advice(), HasSubstr("start-over"));
   EXPECT_THAT(ProblemsOf(0), HasSubstr("name2 takes no writes"));

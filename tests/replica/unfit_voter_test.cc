@@ -18,6 +18,9 @@ namespace {
 
 class UnfitVoterTest : public SerialFixture {
  protected:
+  bool Can(size_t index, gossip::Duty duty) {
+    return cluster_.at(index).FitnessAt(cluster_.now()).Can(duty);
+  }
   DiskWatch& WatchOf(size_t node) { return cluster_.at(node).store().disk(); }
 
   // Has the watch of `node` find a sync that has lasted for `time`.
@@ -30,7 +33,8 @@ class UnfitVoterTest : public SerialFixture {
 
   void ExpectReplacedAndNamed(absl::string_view words) {
     cluster_.Run(absl::Seconds(2));
-    EXPECT_TRUE(cluster_.at(leader_).stands_aside());
+    EXPECT_FALSE(Can(leader_, gossip::Duty::kLead));
+    EXPECT_FALSE(Can(leader_, gossip::Duty::kTakeClients));
     EXPECT_NE(Elect(nodes_[1])[0], leader_);
     for (const size_t node : nodes_) {
       const std::string name = node == leader_ ? "this node" : absl::StrCat("name", leader_);
@@ -90,11 +94,28 @@ TEST_F(UnfitVoterTest, ALeaderWithAHangingDiskIsReplacedAndRefusesCalls) {
   EXPECT_FALSE(cluster_.Seen(nodes_[1], leader_).reachable);
 }
 
-TEST_F(UnfitVoterTest, NobodyStandsAsideIfMostDisksAreFull) {
+TEST_F(UnfitVoterTest, TheLeaderStaysIfMostDisksAreFull) {
   for (const size_t node : {leader_, nodes_[1]}) WatchOf(node).Look(DiskWatch::Space::kNone);
   Rest();
   EXPECT_EQ(Show(nodes_[2], Get("k")), "absent");
-  for (const size_t node : nodes_) EXPECT_FALSE(cluster_.at(node).stands_aside());
+  for (const size_t node : nodes_) EXPECT_TRUE(Can(node, gossip::Duty::kLead));
+}
+
+TEST_F(UnfitVoterTest, FullNodesKeepTheirClientsOnlyIfAllAreFull) {
+  for (const size_t node : {leader_, nodes_[1]}) WatchOf(node).Look(DiskWatch::Space::kNone);
+  Rest();
+  EXPECT_FALSE(Can(leader_, gossip::Duty::kTakeClients));
+  WatchOf(nodes_[2]).Look(DiskWatch::Space::kNone);
+  Rest();
+  for (const size_t node : nodes_) EXPECT_TRUE(Can(node, gossip::Duty::kTakeClients));
+}
+
+TEST_F(UnfitVoterTest, AHangingDiskRefusesEveryCallSoThatItsClientMovesOn) {
+  Stall(leader_, DiskWatch::kHangTime);
+  absl::Status admitted;
+  cluster_.at(leader_).Admit({}, gossip::Level::kOne, absl::Seconds(5),
+                             [&admitted](const absl::Status& status) { admitted = status; });
+  EXPECT_THAT(admitted, HasReason(gossip::kReasonLevelUnreachable));
 }
 
 TEST_F(UnfitVoterTest, AVoterThatHasLostItsDataIsNoStandIn) {
@@ -108,7 +129,7 @@ TEST_F(UnfitVoterTest, AVoterThatHasLostItsDataIsNoStandIn) {
   Wipe(nodes_[1]);
   WatchOf(leader_).Look(DiskWatch::Space::kNone);
   Rest();
-  EXPECT_FALSE(cluster_.at(leader_).stands_aside());
+  EXPECT_TRUE(Can(leader_, gossip::Duty::kLead));
 }
 
 TEST_F(UnfitVoterTest, TheVotersReplaceALeaderThatIsStuckInOneStep) {

@@ -95,7 +95,7 @@ class ChainTest(certified_cluster.TestCase):
   def assert_ends_with(self, node: harness.Daemon, link: str):
     self.assertEqual(metric(node, "certificate_expiry_timestamp_seconds"),
                      end_of(read(f"{link}.crt")))
-    self.assertIn("This node's certificate ends in", self.status(node))
+    self.assertIn("This node's certificate ends on", self.status(node))
     self.assertRegex(self.cert("show", "n1").text, f"until .*when CN={link} ")
     wait_until(lambda: f"with its authority CN={link} " in node.log(), "the log names the link")
 

@@ -340,7 +340,7 @@ void NodeHost::Pump() {
 
 void NodeHost::RunProtocol(absl::FunctionRef<void(node::Outbox&)> step) {
   replica_->NoteClockLead(clock_.lead());
-  replica_->ObserveClocks(Now(), world_->scheduler.now() - absl::UnixEpoch());
+  replica_->clock().Observe(Now(), world_->scheduler.now() - absl::UnixEpoch(), absl::ZeroDuration);
   node::Outbox outbox;
   const absl::Duration delay = TimeToDo([&] {
     if (HangsIn([&] { step(outbox); })) hang_.BlockProtocol();

@@ -115,7 +115,11 @@ void SerialClients::OutlastHangingLeader() {
   }
   world_.scheduler.RunUntil(deadline, [this] { return world_.failures.first().has_value(); });
   for (const node::MemberState& member : witness.replica().cluster().members) {
-    if (member.endpoint != (*leader)->endpoint() || IsStalled(member.disk)) continue;
+    using Kind = gossip::Condition::Kind;
+    const gossip::Fitness seen{member.conditions};
+    if (member.endpoint != (*leader)->endpoint() || seen.Has(Kind::kDiskHangs) ||
+        seen.Has(Kind::kDiskSlow))
+      continue;
     world_.failures.Report("hanging leader", "its peer does not know of its disk");
   }
   (*leader)->ResumeDisk();

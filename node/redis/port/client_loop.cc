@@ -9,7 +9,6 @@ namespace slipstream::node::redis {
 namespace {
 
 constexpr absl::Duration kStrangerLookPeriod = absl::Seconds(1);
-constexpr absl::Duration kStandingLookPeriod = absl::Milliseconds(500);
 constexpr absl::Duration kQuietTime = absl::Milliseconds(100);
 constexpr absl::Duration kDismissTimeMax = absl::Seconds(1);
 // For the replies that are on their way when the node leaves.
@@ -31,10 +30,7 @@ ClientLoop::ClientLoop(const Options& options)
                       [this, time_max = options.handshake_time_max] {
                         for (auto& [id, connection] : connections_)
                           connection.AbortIfStranger(time_max);
-                      }),
-      standing_timer_(events_.base(), kStandingLookPeriod, [this] {
-        port_.standing.WhyToYield(*port_.shared.service, port_.shared.Now());
-      }) {
+                      }) {
   if (options.security != nullptr)
     parts_.sessions = std::make_unique<TlsSessions>(options.security);
   thread_ = std::thread(&ClientLoop::Run, this);

@@ -67,7 +67,6 @@ class ClientLoop {
   ConnectionParts parts_;
   std::map<int64_t, Connection> connections_;
   Event stranger_timer_;
-  Event standing_timer_;
   absl::optional<Event> drain_timer_;
   absl::optional<Event> abort_timer_;
 

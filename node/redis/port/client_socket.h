@@ -31,7 +31,6 @@ class ClientSocket {
   absl::optional<size_t> Read(absl::Span<char> buffer);
   absl::optional<size_t> Write(absl::string_view bytes);
 
-  int fd() const { return socket_fd_; }
   // Whether ShakeHands or Read is to be called when the socket takes bytes.
   bool read_needs_room() const { return read_needs_room_; }
   // Empty before the handshake is over.

@@ -32,10 +32,10 @@ Connection::Connection(ConnectionParts* parts, int64_t id, int socket_fd, Transp
     : parts_(*parts),
       id_(id),
       socket_(socket_fd, transport == Transport::kTls ? parts->sessions->Begin() : nullptr),
-      conversation_(parts->port, &parts->post,
-                    {.id = id, .host = HostOf(RemoteAddressOf(socket_fd))},
-                    transport == Transport::kTls ? IdentifyBy(&socket_, parts->security) : nullptr,
-                    [this] { EndTurn(); }),
+      conversation_(
+          parts->port, &parts->post, {.id = id, .host = HostOf(RemoteAddressOf(socket_fd))},
+          transport == Transport::kTls ? IdentifyBy(&socket_, parts->security) : nullptr,
+          [socket_fd] { return HasHungUp(socket_fd); }, [this] { EndTurn(); }),
       readable_(parts->events, socket_fd, EV_READ, [this] { Receive(); }),
       writable_(parts->events, socket_fd, EV_WRITE,
                 [this] { output_.empty() ? Receive() : Send(); }),
@@ -115,15 +115,7 @@ void Connection::Hold() {
 
 void Connection::Release() {
   is_held_ = false;
-  if (!HasHungUp(socket_.fd())) return Settle();
-  // It may have timed out during the stall, and saved something newer at another node. If it has
-  // only closed its sending half, it can read this.
-  if (output_.empty()) {
-    socket_.Write(
-        "-ERR this node has stood still, and does not run the commands of a client that has hung "
-        "up; send them again\r\n");
-  }
-  Abort();
+  Settle();
 }
 
 void Connection::EndTurn() {

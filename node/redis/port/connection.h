@@ -57,8 +57,7 @@ class Connection {
   void Take(absl::string_view bytes);
   // Runs a turn if one is due.
   void Serve();
-  // After a stall: runs nothing until the node is awake, and then only if the client is still
-  // there.
+  // After a stall: runs nothing until the node is awake, and so knows who has hung up.
   void Hold();
   void Release();
   void EndTurn();

@@ -110,9 +110,7 @@ class Port::Threads {
     return spread.ok() && absl::c_any_of(service.replica->view()->members, has_them);
   }
 
-  absl::string_view WhyToYield() {
-    return parts_.standing.WhyToYield(*shared().service, shared().Now());
-  }
+  void Complete(gossip::Fitness& fitness) { parts_.standing.Complete(*shared().service, fitness); }
 
   const Shared& shared() const { return parts_.shared; }
 
@@ -198,7 +196,7 @@ std::vector<Notice> Port::notices() const {
   return threads_->shared().notices.List(threads_->shared().Now());
 }
 
-absl::string_view Port::WhyToYield() const { return threads_->WhyToYield(); }
+void Port::Complete(gossip::Fitness& fitness) const { threads_->Complete(fitness); }
 
 void Port::SetDescriptorCountMax(int count) {
   for (const auto& acceptor : acceptors_) acceptor->SetDescriptorCountMax(count);

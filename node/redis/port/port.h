@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "gossip/condition.h"
 #include "node/calls/access_log.h"
 #include "node/redis/commands/shared.h"
 #include "node/redis/format/port_options.h"
@@ -56,8 +57,8 @@ class Port {
   const PortOptions& options() const { return options_; }
   const PortCounts& counts() const;
   std::vector<Notice> notices() const;
-  // As Standing::WhyToYield.
-  absl::string_view WhyToYield() const;
+  // As Standing::Complete, which the owner is to call at least once a second.
+  void Complete(gossip::Fitness& fitness) const;
   // As ConnectionAcceptor::SetDescriptorCountMax.
   void SetDescriptorCountMax(int count);
 

@@ -43,7 +43,7 @@ absl::StatusOr<CallStep> RangeDelete::Next(size_t visited_max) {
   SLIP_RETURN_IF_ERROR(service_.replica->CheckLevel(consistency_.level()));
   // Also if there are none yet: a node that takes no writes says so before it searches on.
   SLIP_ASSIGN_OR_RETURN(const storage::WriteResult written,
-                        service_.Write(deletes, storage::Atomicity::kEach));
+                        service_.Write(&consistency_.client(), deletes, storage::Atomicity::kEach));
   consistency_.NoteWritten(written.versions, written.bytes);
   deleted_count_ += deletes.size();
   // The range may be empty by deletes whose outcome was unknown. Had this call deleted a key, the

@@ -103,11 +103,14 @@ class Machines {
       world_.network.Cut(victim.index(), other.index());
       world_.network.Cut(other.index(), victim.index());
     }
-    if (is_cut_off) RunFor(absl::Seconds(5));
+    // Otherwise the step comes with the cut, as when it makes all certificates seem expired.
+    const bool knows_of_cut = is_cut_off && rng_.OneIn(3);
+    if (knows_of_cut) RunFor(absl::Seconds(5));
     const uint64_t lost_before = LostCount(victim);
-    // A node that starts where it reaches nobody cannot know that its clock is wrong.
-    const bool is_unaware = is_cut_off && !rng_.OneIn(3);
-    if (is_unaware) victim.Crash(Death::kStop);
+    // A node that reaches nobody when it starts, or when its clock is set, cannot know better.
+    const bool boots = is_cut_off && rng_.OneIn(2);
+    const bool is_unaware = boots || knows_of_cut;
+    if (boots) victim.Crash(Death::kStop);
     victim.clock().Step(step);
     victim.Start();
     if (step < absl::ZeroDuration()) behind_since_ = world_.scheduler.now();

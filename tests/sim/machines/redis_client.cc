@@ -29,7 +29,9 @@ class RedisConnection final : public CallHost {
                .gate = &gate_,
                .access_log = &access_log_,
                .run_on_write_thread = [this](node::Then then) { RunOnReader(std::move(then)); }},
-        conversation_(&parts_, &post_, {}, /*identify=*/nullptr, /*on_turn_end=*/[] {}) {}
+        conversation_(
+            &parts_, &post_, {}, /*identify=*/nullptr, /*has_hung_up=*/[] { return false; },
+            /*on_turn_end=*/[] {}) {}
 
   node::redis::Conversation& conversation() { return conversation_; }
 

@@ -1,5 +1,3 @@
-#include "node/threads/backup_problem.h"
-
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -10,7 +8,9 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "node/backup/if_behind.h"
+#include "node/replica/own_conditions.h"
 #include "node/testing/replica_cluster.h"
+#include "node/threads/snapshot_saver.h"
 #include "storage/io/memory_file_system.h"
 
 namespace slipstream::node {

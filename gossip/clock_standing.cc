@@ -1,0 +1,78 @@
+#include "gossip/clock_standing.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "gossip/clock_check.h"
+
+namespace slipstream::gossip {
+
+ClockStanding::Trust ClockStanding::trust() const {
+  if (IsBeyondSkew(error_)) return Trust::kWrong;
+  return is_proven_ ? Trust::kTrusted : Trust::kUnproven;
+}
+
+absl::optional<absl::Duration> ClockStanding::AheadOf(const std::string& endpoint) const {
+  const auto found = comparisons_.find(endpoint);
+  return found == comparisons_.end() ? absl::nullopt : absl::make_optional(found->second.ahead);
+}
+
+void ClockStanding::OnStep(absl::Duration step) {
+  const bool is_wrong = trust() == Trust::kWrong;
+  if (!is_wrong && !IsBeyondSkew(step)) return;
+  // Without a majority, nobody could ever clear a clock that was just set right.
+  if (is_sole_judge_ || !(is_wrong || (is_proven_ && expects_verdict_))) {
+    error_ = absl::ZeroDuration();
+    return Doubt();
+  }
+  error_ += step;
+  BeginEra();
+}
+
+void ClockStanding::OnCompared(const std::string& endpoint, uint64_t era,
+                               const Comparison& comparison) {
+  if (era == era_) comparisons_[endpoint] = comparison;
+}
+
+void ClockStanding::OnFutureVersion(const std::string& endpoint) {
+  // If the peer had such a version when the clocks were compared, the verdict has allowed for it.
+  const auto found = comparisons_.find(endpoint);
+  if (found != comparisons_.end() && !found->second.has_future_version) Doubt();
+}
+
+void ClockStanding::Judge(const Jury& jury, absl::Time now) {
+  const size_t judge_count = jury.voter_count + 1;
+  is_sole_judge_ = judge_count == 1;
+  expects_verdict_ = jury.is_voter && 2 * (jury.reachable.size() + 1) > judge_count;
+  std::vector<absl::Duration> differences;
+  size_t agreeing_count = 1;
+  for (const std::string& endpoint : jury.reachable) {
+    const absl::optional<absl::Duration> ahead = AheadOf(endpoint);
+    if (!ahead.has_value()) continue;
+    differences.push_back(*ahead);
+    if (!IsBeyondSkew(*ahead)) ++agreeing_count;
+  }
+  const absl::Duration error = OwnClockError(std::move(differences), judge_count);
+  if (2 * agreeing_count > judge_count || IsBeyondSkew(error)) {
+    error_ = error;
+    is_proven_ = true;
+  }
+  // A node reviews its peers once before it knows the time.
+  if (now == absl::InfinitePast()) return;
+  wait_end_ = std::min(wait_end_, now + kWaitMax);
+  has_waited_ = now >= wait_end_;
+}
+
+void ClockStanding::Doubt() {
+  BeginEra();
+  is_proven_ = is_sole_judge_;
+  has_waited_ = false;
+  wait_end_ = absl::InfiniteFuture();
+}
+
+void ClockStanding::BeginEra() {
+  ++era_;
+  comparisons_.clear();
+}
+
+}  // namespace slipstream::gossip
