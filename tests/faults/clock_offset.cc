@@ -1,10 +1,12 @@
-// A library to be loaded into a program before all others. It gives the program a wall clock that a
-// test can set at any time: ahead of the kernel's by as many seconds as the int64_t in the file
-// $CLOCK_OFFSET_FILE says. Time namespaces do not move that clock.
+// A library to be loaded into a program before all others. It gives the program clocks that a test
+// can set at any time. The file $CLOCK_OFFSET_FILE has up to three int64_t: the seconds by which
+// CLOCK_REALTIME, CLOCK_MONOTONIC and CLOCK_BOOTTIME are ahead of the kernel's. Time namespaces do
+// not move the first clock, nor the others of a running program.
 
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <linux/futex.h>
+#include <pthread.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
@@ -18,8 +20,12 @@
 
 namespace {
 
+struct Offsets {
+  std::atomic<int64_t> wall, steady, boot;
+};
+
 // Null while other libraries start.
-const std::atomic<int64_t>* offset = nullptr;
+const Offsets* offset = nullptr;
 
 __attribute__((constructor)) void MapOffset() {
   const char* const path = std::getenv("CLOCK_OFFSET_FILE");
@@ -28,10 +34,23 @@ __attribute__((constructor)) void MapOffset() {
   const void* const mapped = mmap(nullptr, sizeof(*offset), PROT_READ, MAP_SHARED, descriptor, 0);
   if (mapped == MAP_FAILED) std::abort();
   close(descriptor);
-  offset = static_cast<const std::atomic<int64_t>*>(mapped);
+  offset = static_cast<const Offsets*>(mapped);
 }
 
-int64_t OffsetSeconds() { return offset == nullptr ? 0 : offset->load(); }
+int64_t OffsetSeconds(clockid_t clock) {
+  if (offset == nullptr) return 0;
+  if (clock == CLOCK_REALTIME) return offset->wall;
+  if (clock == CLOCK_MONOTONIC) return offset->steady;
+  return clock == CLOCK_BOOTTIME ? offset->boot.load() : 0;
+}
+
+// Returns `deadline` by the kernel's clock.
+timespec ForKernel(timespec deadline, clockid_t clock) {
+  time_t seconds = 0;
+  if (!__builtin_sub_overflow(deadline.tv_sec, OffsetSeconds(clock), &seconds) && seconds > 0)
+    deadline.tv_sec = seconds;
+  return deadline;
+}
 
 // A static with an initializer would not do: a thread that finds another one initializing it waits
 // by calling syscall(), and so comes back here until its stack is full.
@@ -52,17 +71,26 @@ extern "C" __attribute__((no_sanitize("address"))) long syscall(long number, ...
   for (long& word : words) word = va_arg(arguments, long);
   va_end(arguments);
   timespec deadline = {};
-  if (number == SYS_futex && (words[1] & FUTEX_CLOCK_REALTIME) != 0 && words[3] != 0) {
-    deadline = *reinterpret_cast<const timespec*>(words[3]);
-    if (deadline.tv_sec > OffsetSeconds()) deadline.tv_sec -= OffsetSeconds();
+  if (number == SYS_futex && (words[1] & FUTEX_CMD_MASK) == FUTEX_WAIT_BITSET && words[3] != 0) {
+    deadline = ForKernel(*reinterpret_cast<const timespec*>(words[3]),
+                         (words[1] & FUTEX_CLOCK_REALTIME) != 0 ? CLOCK_REALTIME : CLOCK_MONOTONIC);
     words[3] = reinterpret_cast<long>(&deadline);
   }
   return NextSyscall()(number, words[0], words[1], words[2], words[3], words[4], words[5]);
 }
 
+// The standard library waits so for a time of the steady clock.
+extern "C" int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex,
+                                      clockid_t clock, const timespec* deadline) {
+  static const auto next = reinterpret_cast<decltype(&pthread_cond_clockwait)>(
+      dlsym(RTLD_NEXT, "pthread_cond_clockwait"));
+  const timespec for_kernel = ForKernel(*deadline, clock);
+  return next(condition, mutex, clock, &for_kernel);
+}
+
 extern "C" int clock_gettime(clockid_t clock, timespec* now) noexcept {
   const auto result = static_cast<int>(syscall(SYS_clock_gettime, clock, now));
-  if (result == 0 && clock == CLOCK_REALTIME) now->tv_sec += OffsetSeconds();
+  if (result == 0) now->tv_sec += OffsetSeconds(clock);
   return result;
 }
 

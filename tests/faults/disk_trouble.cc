@@ -2,7 +2,8 @@
 // can spoil at any time, by files in $DISK_TROUBLE_DIRECTORY. A sync waits while the test has
 // locked `gate`, and no file grows while `full` exists. While the link `unreadable` leads to a
 // file, no pread of that gets the sector whose offset `sector` has as an int64_t. While `slow`
-// exists, each pread takes 5 ms.
+// exists, each pread takes 5 ms. While `striped` exists, a pread fails if it meets an odd stripe of
+// 64 KiB. Every read, write and sync waits while the test has locked `stuck`.
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -19,6 +20,7 @@
 namespace {
 
 constexpr int64_t kSectorBytes = 4096;
+constexpr int64_t kStripeBytes = 64 << 10;
 constexpr timespec kSlowReadTime = {.tv_sec = 0, .tv_nsec = 5'000'000};
 
 int directory = -1;
@@ -31,11 +33,17 @@ __attribute__((constructor)) void OpenDirectory() {
 
 bool IsFull() { return faccessat(directory, "full", F_OK, 0) == 0; }
 
-void DelaySync() {
-  const int gate = openat(directory, "gate", O_RDONLY | O_CLOEXEC);
+void WaitWhileLocked(const char* name) {
+  const int gate = openat(directory, name, O_RDONLY | O_CLOEXEC);
   if (gate < 0) return;
   flock(gate, LOCK_SH);
   close(gate);
+}
+
+bool MeetsBadStripe(int64_t begin, int64_t end) {
+  const int64_t first = begin / kStripeBytes;
+  return (first % 2 == 1 || end > (first + 1) * kStripeBytes) &&
+         faccessat(directory, "striped", F_OK, 0) == 0;
 }
 
 bool MeetsBadSector(int descriptor, int64_t begin, int64_t end) {
@@ -55,9 +63,11 @@ bool MeetsBadSector(int descriptor, int64_t begin, int64_t end) {
 // A fortified build has a function of that name in <unistd.h>.
 extern "C" ssize_t ReadAt(int descriptor, void* bytes, size_t count, off_t offset) asm("pread");
 extern "C" ssize_t ReadAt(int descriptor, void* bytes, size_t count, off_t offset) {
+  WaitWhileLocked("stuck");
   if (faccessat(directory, "slow", F_OK, 0) == 0)
     clock_nanosleep(CLOCK_MONOTONIC, 0, &kSlowReadTime, nullptr);
-  if (MeetsBadSector(descriptor, offset, offset + static_cast<int64_t>(count))) {
+  const int64_t end = offset + static_cast<int64_t>(count);
+  if (MeetsBadStripe(offset, end) || MeetsBadSector(descriptor, offset, end)) {
     errno = EIO;
     return -1;
   }
@@ -65,7 +75,8 @@ extern "C" ssize_t ReadAt(int descriptor, void* bytes, size_t count, off_t offse
 }
 
 extern "C" int fsync(int descriptor) {
-  DelaySync();
+  WaitWhileLocked("stuck");
+  WaitWhileLocked("gate");
   return static_cast<int>(syscall(SYS_fsync, descriptor));
 }
 
@@ -73,7 +84,8 @@ extern "C" int fdatasync(int descriptor) { return fsync(descriptor); }
 
 extern "C" ssize_t pwritev2(int descriptor, const iovec* parts, int count, off_t offset,
                             int flags) {
-  if ((flags & RWF_DSYNC) != 0) DelaySync();
+  WaitWhileLocked("stuck");
+  if ((flags & RWF_DSYNC) != 0) WaitWhileLocked("gate");
   if (IsFull() && offset >= lseek(descriptor, 0, SEEK_END)) {
     errno = ENOSPC;
     return -1;

@@ -26,8 +26,8 @@ from workload import DATA, PRECIOUS, SCRAP, Workload, refusal_of
 Accident = Callable[[Site, Workload], Iterator[Strike]]
 
 _SMALL_DISK_BYTES = 48 << 20
-_A_WHILE_SECONDS = 600
-_SILENT = r"NAME \(\S+\) has not answered"
+A_WHILE_SECONDS = 600
+SILENT = r"NAME \(\S+\) has not answered"
 # The hub has to name an edge in trouble, in whatever words.
 _OF_THE_EDGE = r"\bshop\b"
 
@@ -39,7 +39,7 @@ def needs(**fields) -> Callable[[Accident], Accident]:
   return mark
 
 
-def _cause(site: Site, of_a_node: str, of_the_edge: str = "") -> str:
+def cause_of(site: Site, of_a_node: str, of_the_edge: str = "") -> str:
   return rf"(?=.*{_OF_THE_EDGE}).*{of_the_edge}" if site.kind == Struck.EDGE else of_a_node
 
 
@@ -53,7 +53,7 @@ def _wrong_clock(site: Site, error_seconds: int, direction: str) -> Iterator[Str
   if site.kind != Struck.EDGE:
     # No node can know of it before its next heartbeat.
     wait_until_none(lambda: not site.entry.report().clock_problem, SECONDS_MAX)
-  yield Strike(_cause(site, f"the clock of NAME is .* {direction}", "clock"))
+  yield Strike(cause_of(site, f"the clock of NAME is .* {direction}", "clock"))
 
 
 def clock_ahead(site: Site, _: Workload) -> Iterator[Strike]:
@@ -115,7 +115,7 @@ def _damage(site: Site, workload: Workload, spoil: Callable[[bytes], Path]) -> S
     wait_until_none(lambda: segment.exists() and f"{segment.name} is still there", seconds)
 
   cause = "NAME has damaged keys|the disk of NAME reports errors" if site.sound_voters else "damage"
-  return Strike(_cause(site, cause, "damage"),
+  return Strike(cause_of(site, cause, "damage"),
                 logged=r"event=(damage|recovery .*damage)" if site.sound_voters else None,
                 during=[it_heals], afterwards=[the_segment_goes])
 
@@ -152,7 +152,7 @@ def _fill_up(is_taken: Callable[[], bool]):
 
 
 def _full_disk(site: Site) -> Strike:
-  return Strike(_cause(site, "the disk of NAME is (nearly )?full", "full"))
+  return Strike(cause_of(site, "the disk of NAME is (nearly )?full", "full"))
 
 
 def _disk_full_of_scrap(site: Site, workload: Workload, ttl: Optional[int]) -> Iterator[Strike]:
@@ -168,8 +168,8 @@ def _disk_full_of_scrap(site: Site, workload: Workload, ttl: Optional[int]) -> I
 @needs(disk_bytes=_SMALL_DISK_BYTES)
 def disk_full_of_expiring_keys(site: Site, workload: Workload) -> Iterator[Strike]:
   """Nobody gives these disks room: they have to free themselves when the keys have expired."""
-  yield from _disk_full_of_scrap(site, workload, _A_WHILE_SECONDS)
-  site.let_time_pass(_A_WHILE_SECONDS)
+  yield from _disk_full_of_scrap(site, workload, A_WHILE_SECONDS)
+  site.let_time_pass(A_WHILE_SECONDS)
 
 
 @needs(disk_bytes=_SMALL_DISK_BYTES)
@@ -222,6 +222,22 @@ def disk_filled_by_another(site: Site, workload: Workload) -> Iterator[Strike]:
     yield _full_disk(site)._replace(during=[the_backlog_is_uploaded] if uplinks else [])
 
 
+@needs(disk_bytes=_SMALL_DISK_BYTES)
+def disk_just_filled_by_another(site: Site, _: Workload) -> Iterator[Strike]:
+  """The node cannot save its small files, but lacks no key until the clients go on."""
+  machine, = site.struck
+  sound = site.sound_voters[0]
+
+  def is_unnoticed() -> bool:
+    sound.delete(DATA + b"none")  # The node has to save its marks after that.
+    return f"disk of {machine.name} is full" not in " ".join(sound.findings()[0])
+
+  machine.disk.fill()
+  with _in_background(machine.disk.fill, 0.005):
+    wait_until_none(is_unnoticed, SECONDS_MAX)
+    yield _full_disk(site)
+
+
 def frozen_process(site: Site, _: Workload) -> Iterator[Strike]:
   machine, = site.struck
   machine.freeze()
@@ -229,7 +245,7 @@ def frozen_process(site: Site, _: Workload) -> Iterator[Strike]:
     yield Strike(cause=None)
     machine.thaw()
   else:
-    yield Strike(_cause(site, _SILENT))
+    yield Strike(cause_of(site, SILENT))
 
 
 @contextlib.contextmanager
@@ -254,7 +270,7 @@ def death_beside_a_busy_node(site: Site, _: Workload) -> Iterator[Strike]:
 
   def untold(front: Machine, late_methods: List[str]) -> str:
     tasks, _ = front.findings("2s")
-    pattern = f"{_SILENT.replace('NAME', dead.name)}|not be found out"
+    pattern = f"{SILENT.replace('NAME', dead.name)}|not be found out"
     is_told = re.search(pattern, " ".join(tasks))
     return "" if is_told else f"late with {late_methods}, it says {tasks or 'nothing to do'}"
 
@@ -264,7 +280,7 @@ def death_beside_a_busy_node(site: Site, _: Workload) -> Iterator[Strike]:
         wait_until_none(lambda: untold(front, late_methods), seconds)
 
   dead.kill()
-  yield Strike(_SILENT, during=[a_busy_status_tells])
+  yield Strike(SILENT, during=[a_busy_status_tells])
 
 
 @contextlib.contextmanager
@@ -336,8 +352,8 @@ def thin_uplink(site: Site, workload: Workload) -> Iterator[Strike]:
 def expired_certificate(site: Site, workload: Workload) -> Iterator[Strike]:
   machine, = site.struck
   machine.stop()  # Else its connections would go on with the earlier certificate.
-  site.renew_certificate(machine, _A_WHILE_SECONDS)
-  end = site.clock.now() + _A_WHILE_SECONDS
+  site.renew_certificate(machine, A_WHILE_SECONDS)
+  end = site.clock.now() + A_WHILE_SECONDS
   machine.start()
   workload.settle()
   # The last step is too short for a leap, which the node would take for a wrong clock.
@@ -345,7 +361,7 @@ def expired_certificate(site: Site, workload: Workload) -> Iterator[Strike]:
   site.wait_for_votes()
   site.let_time_pass(55)
   of_a_voter = "the certificate of NAME has ended|NAME .*its certificate expired"
-  yield Strike(_cause(site, of_a_voter if site.sound_voters else "expired", "certificate"))
+  yield Strike(cause_of(site, of_a_voter if site.sound_voters else "expired", "certificate"))
 
 
 def _other_disk(site: Site, workload: Workload, put_in: Callable[[Machine], None],
@@ -358,7 +374,7 @@ def _other_disk(site: Site, workload: Workload, put_in: Callable[[Machine], None
   earlier_count = machine.log().count("\n")
   machine.boot()
   if site.kind == Struck.EDGE:
-    return Strike(_cause(site, "", "stopped"))
+    return Strike(cause_of(site, "", "stopped"))
   return Strike(r"NAME.* (catch|stale|recover|restored)" if site.sound_voters else None,
                 logged=rf"\A(.*\n){{{earlier_count}}}(?s:.*){logged}")
 
@@ -394,7 +410,7 @@ def keys_on_a_slow_disk(site: Site, workload: Workload) -> Iterator[Strike]:
 
   def write(count: int):
     wait_until_none(
-        lambda: {workload.write_scrap(importer, count, 20, 2 * _A_WHILE_SECONDS)} - {"OK"},
+        lambda: {workload.write_scrap(importer, count, 20, 2 * A_WHILE_SECONDS)} - {"OK"},
         SECONDS_MAX)
 
   def root_has_a_verdict(seconds: float):
@@ -419,4 +435,4 @@ def keys_on_a_slow_disk(site: Site, workload: Workload) -> Iterator[Strike]:
     yield Strike(cause=None, during=[root_has_a_verdict, pushes_are_quick])
   for machine in site.struck:
     machine.disk.set_slow(False)
-  site.let_time_pass(2 * _A_WHILE_SECONDS)
+  site.let_time_pass(2 * A_WHILE_SECONDS)

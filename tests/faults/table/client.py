@@ -1,6 +1,7 @@
 """A client of one machine, by gRPC, HTTP and Redis. It notes what it is promised."""
 
 import contextlib
+import enum
 import http.client
 import itertools
 import math
@@ -12,14 +13,23 @@ import grpc
 from machine import Machine, harness
 import edges
 import ports
-from cluster import kv, reason_of
+from cluster import kv, kv_grpc, reason_of
 from load import REFUSED
 from promises import Promises
 from sites import SECONDS_MAX
 
 SESSIONS = b"redis/0/session:"
+# How long a client waits at a machine that is frozen, or has let it wait.
+SILENT_SECONDS = 0.2
 _DATABASE = b"redis/0/"
+_HANDSHAKE_SECONDS = 2
 _serial_numbers = itertools.count()
+
+
+class Protocol(enum.Enum):
+  GRPC = "gRPC"
+  HTTP = "HTTP"
+  REDIS = "Redis"
 
 
 class Refusal(Exception):
@@ -36,7 +46,8 @@ class Client:
   Each method raises Refusal if it gets no answer. No two values that it writes are equal.
   """
 
-  def __init__(self, machine: Machine, promises: Promises):
+  def __init__(self, machine: Machine, promises: Optional[Promises]):
+    """Without `promises` it can only `connect`, `write` and read."""
     self.machine = machine
     self.patience_seconds = SECONDS_MAX
     self.later_patience_seconds = SECONDS_MAX  # What that becomes when a call has timed out.
@@ -51,6 +62,15 @@ class Client:
   def close(self):
     while self._connections:
       self._connections.popitem()[1].close()
+
+  @contextlib.contextmanager
+  def waiting(self, seconds: float) -> Iterator[None]:
+    """Each call waits for `seconds` meanwhile, and only briefly once one has timed out."""
+    self.patience_seconds, self.later_patience_seconds = seconds, SILENT_SECONDS
+    try:
+      yield
+    finally:
+      self.patience_seconds = self.later_patience_seconds = SECONDS_MAX
 
   def put(self, *keys: bytes, ttl: int = 0, size: int = 0, level: int = kv.LEVEL_QUORUM):
     pairs = {key: self._value(key, size) for key in keys}
@@ -89,6 +109,28 @@ class Client:
   def end_session(self, key: bytes):
     with self._promising({key: None}):
       self._redis([("del", key.removeprefix(_DATABASE))])
+
+  def connect(self, protocol: Protocol):
+    """Has the node answer once, so that a later write needs no handshake."""
+    if protocol == Protocol.GRPC:
+      self._on_own_channel("MultiGet", kv.MultiGetRequest(keys=[b"none"]))
+    elif protocol == Protocol.HTTP:
+      self._http("GET", b"none", "one")
+    else:
+      self._redis([("ping",)])
+
+  def write(self, protocol: Protocol, key: bytes, value: bytes, level: str, ttl: int) -> bool:
+    """Notes no promise, and returns whether the answer calls the write superseded.
+
+    Only Redis heeds `ttl`, and it has no `level`.
+    """
+    if protocol == Protocol.GRPC:
+      request = kv.PutRequest(key=key, value=value, level=f"LEVEL_{level.upper()}")
+      return bool(self._on_own_channel("Put", request).superseded)
+    if protocol == Protocol.HTTP:
+      return self._http("PUT", key, level, value).headers["Slipstream-Superseded"] == "true"
+    self._redis([("setex", key.removeprefix(_DATABASE), ttl, value)])
+    return False
 
   def get(self, key: bytes, level: str) -> Dict[bytes, bytes]:
     """Like the other reads, it returns the values that it has found."""
@@ -150,6 +192,10 @@ class Client:
     with self._refusing_as_grpc():
       return getattr(self.machine.kv, method)(request, timeout=self.patience_seconds)
 
+  def _on_own_channel(self, method: str, request):
+    with self._connection("gRPC", self.machine.new_channel) as channel, self._refusing_as_grpc():
+      return getattr(kv_grpc.KvServiceStub(channel), method)(request, timeout=self.patience_seconds)
+
   @contextlib.contextmanager
   def _connection(self, protocol: str, connect: Callable) -> Iterator:
     if self._pid != self.machine.pid:
@@ -164,13 +210,15 @@ class Client:
     except (OSError, EOFError, http.client.HTTPException) as error:
       if protocol in self._connections:
         self._connections.pop(protocol).close()
+      if isinstance(error, TimeoutError):
+        self.patience_seconds = self.later_patience_seconds
       raise Refusal(f"{self.machine} gives no answer by {protocol}: {error!r}") from None
 
   def _connect_by_http(self) -> http.client.HTTPConnection:
+    seconds = max(self.patience_seconds, _HANDSHAKE_SECONDS)
     if self._tls:
-      return http.client.HTTPSConnection(self.machine.admin(), timeout=SECONDS_MAX,
-                                         context=self._tls)
-    return http.client.HTTPConnection(self.machine.admin(), timeout=SECONDS_MAX)
+      return http.client.HTTPSConnection(self.machine.admin(), timeout=seconds, context=self._tls)
+    return http.client.HTTPConnection(self.machine.admin(), timeout=seconds)
 
   def _http(self, method: str, key: bytes, level: str, body: bytes = None) -> harness.Answer:
     with self._connection("HTTP", self._connect_by_http) as connection:
@@ -179,7 +227,8 @@ class Client:
       connection.sock.settimeout(self.patience_seconds)
       answer = harness.ask(connection, method, f"/v1/kv/{key.decode()}?level={level}", body)
     if answer.status >= 300 and (method, answer.status) != ("GET", 404):
-      raise Refusal(f"{self.machine} says {answer.status} by HTTP: {answer.body}")
+      raise Refusal(f"{self.machine} says {answer.status} by HTTP: {answer.body}",
+                    str(answer.status))
     return answer
 
   def _redis(self, commands: Iterable[tuple]) -> list:

@@ -1,24 +1,29 @@
 """The one judge of all cells. It sees what clients and an operator see."""
 
+import concurrent.futures
 import contextlib
 import json
 import re
 import time
-from typing import Callable, Dict, Iterator, List, NamedTuple, Optional, Sequence
+from typing import Callable, ContextManager, Dict, Iterator, List, NamedTuple, Optional, Sequence
 
 from machine import GRACE_SECONDS, SEGMENT_BYTES, Machine, wait_until_none
 from advice import Operator
-from client import SESSIONS, Refusal
+from client import SESSIONS, SILENT_SECONDS, Refusal
+from commands import Commands
 from promises import Phase, Promise
-from sites import DAY, DOWNLOAD, FOLDER, HOUR, SECONDS_MAX, UPLOAD, Site
+from routines import Routine
+from sites import DAY, DOWNLOAD, FOLDER, HOUR, UPLOAD, Site
 from workload import DATA, HELD_LOCK, PRECIOUS, Workload
 
 # An accident lasts so long at least.
 _GRACE_COUNT = 6
 # The wait for all that follows a failure.
 _SHORT_SECONDS = 10
-# How long a client waits at a struck machine, and at one that is frozen or has let it wait.
-_STRUCK_SECONDS, _SILENT_SECONDS = 5, 0.2
+# How long a client waits at a struck machine.
+_STRUCK_SECONDS = 5
+# How long slipctl waits at a struck machine, as it does by default.
+_SILENT_COMMAND_SECONDS = 2
 # What a disk may hold beside the promised values: open and prepared segments, and the tables.
 _SPARE_BYTES = 4 * SEGMENT_BYTES
 # A node counts the keys that wait for collection only roughly.
@@ -34,8 +39,11 @@ class Strike(NamedTuple):
   cause: Optional[str]
   # Of an accident that heals by itself at once: a pattern of the struck node's log that may do.
   logged: Optional[str] = None
-  # Checks of its own.
+  # The struck machine reaches no other, so it may serve old values at the level one.
+  is_cut_off: bool = False
+  # Checks of its own. Those of `passed` come before the operator does anything.
   during: Sequence[Check] = ()
+  passed: Sequence[Check] = ()
   afterwards: Sequence[Check] = ()
 
 
@@ -43,39 +51,82 @@ class Judge:
   """It goes on after a failure, so that one run shows all that is wrong."""
 
   def __init__(self, site: Site, workload: Workload, patience_seconds: float):
-    self.failures: Dict[str, str] = {}  # By the name of the check.
+    self.failures: Dict[str, str] = {}  # By the step and the name of the check.
     self._site, self._workload, self._promises = site, workload, workload.promises
     self._patience_seconds = patience_seconds
     self._operator = Operator(site, workload)
+    self._commands = Commands(site, workload)
     self._wrong_answers: List[str] = []
     self._began_at = time.monotonic()
 
-  def judge(self, accident: Iterator[Strike]):
+  def judge(self, accident: Iterator[Strike], routine: Optional[Routine]):
+    self._race = self._workload.races.prepare()
     self._strike = next(accident)
     self._promises.phase = Phase.DURING
     self._was_told_at_once = not self._untold()  # The first round may heal it.
-    self._step("during", self.others_serve, self.answers_are_right, self.mirrors_follow,
-               self.sessions_follow, self.folders_follow, *self._strike.during)
+    self._step("during", self.success_is_complete)
+    # A gate cannot heed what nobody knows yet, and after the rounds the copies may differ anyway.
+    if routine and self._was_told_at_once:
+      self._begin(routine)
+    self._step("during", self.clients_move_on, self.others_serve, self.answers_are_right,
+               self.mirrors_follow, self.sessions_follow, self.folders_follow,
+               *self._strike.during, self.slipctl_is_served)
     self._step("told", self.status_tells)
+    if routine and not self._was_told_at_once:
+      self._begin(routine)
     next(accident, None)
+    self._step("passed", *self._strike.passed)
     self._step("advice", self.advice_works, self.nobody_visits_the_edge)
+    if routine:
+      self._step("routine", self.routine_ends)
     self._promises.phase = Phase.AFTER
     self._step("afterwards", self.copies_are_whole, *self._strike.afterwards, self.disks_level_off,
                self.new_keys_live, self.folders_are_whole, self.backup_is_whole, self.restart_works,
-               self.nothing_is_to_do)
+               self.no_write_has_lost, self.nothing_is_to_do)
+
+  def _begin(self, routine: Routine):
+    self._routine = routine(self._site, self._workload, self._seconds())
+    self._step("routine", self.routine_begins)
 
   def _step(self, step: str, *checks: Check):
     for check in checks:
       name = check.__name__
       try:
-        check(_SHORT_SECONDS if self.failures else self._patience_seconds)
+        check(self._seconds())
         self._say(f"{step}, {name}: ok")
       except (AssertionError, Refusal) as error:
-        self.failures[name] = str(error)
+        self.failures[f"{step}, {name}"] = str(error)
         self._say(f"{step}, {name}: FAILED: {error}")
+
+  def _seconds(self) -> float:
+    return _SHORT_SECONDS if self.failures else self._patience_seconds
 
   def _say(self, words: str):
     print(f"{time.monotonic() - self._began_at:6.1f} s  {words}", flush=True)
+
+  def success_is_complete(self, _: float):
+    """Asks the struck machines alone, so a command may fail."""
+    commands = self._commands
+    calls = [(command, machine) for machine in self._site.struck
+             for command in (commands.export, commands.scan, commands.count)]
+    with concurrent.futures.ThreadPoolExecutor(len(calls)) as pool:
+      runs = [pool.submit(command, machine, seconds=_SILENT_COMMAND_SECONDS)
+              for command, machine in calls]
+    assert not (faults := [str(run.exception()) for run in runs if run.exception()]), (
+        " | ".join(faults[:3]))
+
+  def clients_move_on(self, seconds: float):
+    self._race.write_elsewhere(seconds)
+    self._race.run(seconds)
+
+  def no_write_has_lost(self, seconds: float):
+    self._workload.races.judge(seconds)
+
+  def slipctl_is_served(self, seconds: float):
+    """It has all endpoints. The first is the struck one, which may take a while to know that."""
+    site = self._site
+    if site.is_a_minority_struck:
+      wait_until_none(lambda: self._commands.unserved(site.entry, site.sound_voters), seconds)
 
   def others_serve(self, seconds: float):
     """Runs rounds at all machines, as the accident begins and when it has lasted some graces."""
@@ -95,15 +146,9 @@ class Judge:
   def answers_are_right(self, _: float):
     assert not self._wrong_answers, " | ".join(self._wrong_answers[:4])
 
-  @contextlib.contextmanager
-  def _impatience(self, machine: Machine) -> Iterator[None]:
-    client = self._workload.clients[machine]
-    client.patience_seconds = _SILENT_SECONDS if machine.is_frozen else _STRUCK_SECONDS
-    client.later_patience_seconds = _SILENT_SECONDS
-    try:
-      yield
-    finally:
-      client.patience_seconds = client.later_patience_seconds = SECONDS_MAX
+  def _impatience(self, machine: Machine) -> ContextManager[None]:
+    seconds = SILENT_SECONDS if machine.is_frozen else _STRUCK_SECONDS
+    return self._workload.clients[machine].waiting(seconds)
 
   def _read_by_all_protocols(self, machine: Machine):
     """Notes the wrong answers. Only a read of the stock is sure to be right at the level one."""
@@ -145,7 +190,7 @@ class Judge:
         return self._promises.broken([key],
                                      lambda: self._workload.clients[machine].get_sessions([key]))
 
-    if self._site.sound_voters and machine is not self._site.edge:
+    if self._site.is_a_minority_struck and not self._strike.is_cut_off:
       wait_until_none(stale, seconds)
 
   def folders_follow(self, seconds: float):
@@ -173,6 +218,12 @@ class Judge:
               or strike.logged and re.search(strike.logged, machine.log())):
         return f"{asked} does not say /{cause}/, but {findings or 'nothing to do'}"
     return ""
+
+  def routine_begins(self, _: float):
+    self._say(next(self._routine))
+
+  def routine_ends(self, _: float):
+    next(self._routine, None)
 
   def advice_works(self, seconds: float):
     operator = self._operator

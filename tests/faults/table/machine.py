@@ -2,6 +2,8 @@
 
 import collections
 import contextlib
+import fcntl
+import math
 import os
 import shutil
 import signal
@@ -10,7 +12,7 @@ import subprocess
 import sys
 import time
 from pathlib import Path
-from typing import Callable, Counter, List, Optional, Tuple
+from typing import Callable, Counter, Iterator, List, Optional, Sequence, Tuple
 
 import grpc
 
@@ -42,19 +44,27 @@ def wait_until_none(problem: Callable[[], object], seconds: float):
 
 
 class Clock:
-  """The wall clock that clock_offset.cc gives to the programs with `variables`."""
+  """The clocks that clock_offset.cc gives to the programs with `variables`."""
 
   def __init__(self, path: str):
     self._path = Path(path)
     self._path.touch()
     self.variables = {"LD_PRELOAD": str(_LIBRARIES / "clock_offset.so"), "CLOCK_OFFSET_FILE": path,
                       "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    self._steady_seconds = self._boot_seconds = 0
     self.set(0)
 
   def set(self, offset_seconds: int):
+    """Sets the wall clock."""
     self.offset_seconds = offset_seconds
+    self.move()
+
+  def move(self, steady: int = 0, boot: int = 0):
+    """Adds seconds to the steady clock, and to the uptime."""
+    self._steady_seconds += steady
+    self._boot_seconds += boot
     with self._path.open("r+b") as file:
-      file.write(struct.pack("q", offset_seconds))
+      file.write(struct.pack("3q", self.offset_seconds, self._steady_seconds, self._boot_seconds))
 
   def now(self) -> float:
     return time.time() + self.offset_seconds
@@ -124,6 +134,17 @@ class Disk:
     """A read of a slow disk takes 5 ms."""
     (self.troubles / "slow").touch() if is_slow else _remove(self.troubles / "slow")
 
+  @contextlib.contextmanager
+  def hanging(self) -> Iterator[None]:
+    """No read, write or sync ends meanwhile."""
+    with (self.troubles / "stuck").open("wb") as gate:
+      fcntl.flock(gate, fcntl.LOCK_EX)
+      yield
+
+  def set_striped(self, is_striped: bool):
+    """Every other stripe of each file cannot be read, though no byte has changed."""
+    (self.troubles / "striped").touch() if is_striped else _remove(self.troubles / "striped")
+
   def mend(self) -> bool:
     """Makes all sectors readable, and returns whether one was not."""
     return _remove(self.troubles / "unreadable")
@@ -186,6 +207,8 @@ class Machine(cluster.SecureNode):
 
   def has_missed_a_jump(self) -> bool:
     """Abseil reads the wall clock only every two seconds, and counts cycles in between."""
+    if self.is_frozen:
+      return False
     try:
       return abs(self.report().clock_ms / 1000 - self.clock.now()) > cluster.SECONDS_MAX
     except grpc.RpcError:  # Its certificate has ended, or it will read the clock at its start.
@@ -213,10 +236,28 @@ class Machine(cluster.SecureNode):
     self.signal(signal.SIGCONT)
     self.is_frozen = False
 
-  def slipctl(self, *arguments: str) -> harness.Result:
-    """Runs slipctl against this node, from a machine whose clock is right."""
+  @contextlib.contextmanager
+  def standing_still(self, is_suspended: bool) -> Iterator[None]:
+    """The machine does not run meanwhile, and its clocks do not count that time.
+
+    If it `is_suspended`, the kernel adds the time to the wall clock and to the uptime afterwards.
+    """
+    self.freeze()
+    began_at = time.monotonic()
+    wall, true = self.clock.offset_seconds, self._true_clock.offset_seconds
+    yield
+    seconds = math.ceil(time.monotonic() - began_at)
+    time.sleep(max(began_at + seconds - time.monotonic(), 0))  # Clocks move by whole seconds.
+    leap_seconds = self._true_clock.offset_seconds - true if is_suspended else -seconds
+    self.clock.set(wall + leap_seconds)
+    self.clock.move(steady=-seconds, boot=leap_seconds)
+    self.thaw()
+
+  def slipctl(self, *arguments: str, then: Sequence["Machine"] = ()) -> harness.Result:
+    """Runs slipctl from a machine whose clock is right. Its endpoints are this node and `then`."""
     tls = [f"--tls-dir={self.client_directory}"] if self.client_directory else []
-    return harness.run([harness.SLIPCTL, *arguments, *tls, f"--endpoint={self.endpoint}"],
+    endpoints = ",".join(machine.endpoint for machine in (self, *then))
+    return harness.run([harness.SLIPCTL, *arguments, *tls, f"--endpoint={endpoints}"],
                        seconds=4 * cluster.SECONDS_MAX, **self._true_clock.variables)
 
   def type(self, *arguments: str) -> harness.Result:

@@ -4,10 +4,11 @@ import concurrent.futures
 import contextlib
 import enum
 from pathlib import Path
-from typing import List, NamedTuple, Optional, Tuple
+from typing import Dict, Iterator, List, NamedTuple, Optional, Tuple
 
 from machine import Clock, Machine, cluster, harness, wait_until_none
 from cluster import kv
+from name_server import NameServer
 from ports import RULES
 from relay import Relay
 
@@ -15,6 +16,7 @@ DOWNLOAD, FOLDER, UPLOAD = b"price/", b"config/", b"sale/"
 HOUR, DAY = 3600, 24 * 3600
 SECONDS_MAX = 2 * cluster.SECONDS_MAX
 _CERTIFICATE_SECONDS = 1000 * DAY
+_SPARE = "n4"
 _PREFIXES = (f"--download={DOWNLOAD.decode()}", f"--download={FOLDER.decode()}",
              f"--upload={UPLOAD.decode()}")
 
@@ -34,6 +36,7 @@ class Needs(NamedTuple):
   disk_bytes: Optional[int] = None  # Of the struck machines.
   has_real_disks: bool = False  # They are read past the page cache, but take longer.
   has_links: bool = False  # The voters reach each other through relays.
+  has_names: bool = False  # The voters know each other by name, and each has a name server.
 
 
 def _tasks_of(machines: List[Machine]) -> List[Tuple[Machine, str]]:
@@ -53,14 +56,16 @@ class Site(contextlib.ExitStack):
     self.folder, self.kind, self._needs = folder, kind, needs
     self.clock = Clock(str(folder / "true.clock"))
     self.voters: List[Machine] = []
+    self.sound_voters: List[Machine] = []
     self.machines: List[Machine] = []
     self._links = {}  # By the names of who calls, and of who is called.
+    self.name_servers: Dict[str, NameServer] = {}  # By the name of the voter that asks.
 
   def start(self):
     names = ["n1"] if self.kind == Struck.LONE else ["n1", "n2", "n3"]
     self._make_certificates(names)
     self._start_hub(names)
-    leader = self._find_leader()
+    leader = self.find_leader()
     self.entry = leader if self.kind != Struck.VOTER else next(
         voter for voter in self.voters if voter is not leader)
     self._start_edge()
@@ -70,11 +75,51 @@ class Site(contextlib.ExitStack):
       for machine in self.struck:
         machine.disk.resize(self._needs.disk_bytes)
 
+  @property
+  def is_a_minority_struck(self) -> bool:
+    """Whether the clients of the struck machine have a sound majority to turn to."""
+    return self.kind in (Struck.VOTER, Struck.LEADER)
+
+  def others_than(self, machine: Machine) -> List[Machine]:
+    """Returns the further endpoints of a client of `machine`."""
+    return [] if machine is self.edge else [each for each in self.voters if each is not machine]
+
   def named(self, name: str) -> Machine:
     return next(machine for machine in self.machines if machine.name == name)
 
   def links_of(self, machine: Machine) -> List[Relay]:
     return [link for ends, link in self._links.items() if machine.name in ends]
+
+  @contextlib.contextmanager
+  def cut_off(self, machine: Machine) -> Iterator[None]:
+    """Nothing passes between `machine` and the others meanwhile. Its clients still reach it."""
+    for link in self.links_of(machine):
+      link.is_open.clear()
+    yield
+    self.reconnect(machine)
+
+  def reconnect(self, machine: Machine):
+    for link in self.links_of(machine):
+      link.is_open.set()
+
+  def find_leader(self) -> Machine:
+    asked = (self.sound_voters or self.voters)[0]
+    cluster.wait_for_outcome("OK", asked.delete, b"none", level=kv.LEVEL_SERIAL)
+    return self.named(harness.wait_until(lambda: asked.report().epoch.leader, SECONDS_MAX,
+                                         "a voter leads")) if len(self.voters) > 1 else asked
+
+  def start_newcomer(self, member: Machine) -> Machine:
+    """Starts the spare machine of the hub, which asks `member` to add it."""
+    return self._add_voter(_SPARE, f"--join={member.endpoint}",
+                           listen=f"127.0.0.1:{harness.free_ports(1)[0]}")
+
+  def swap(self, old: Machine, new: Machine):
+    """Switches a sound voter off for good, and leads the edge to `new` in its place."""
+    old.stop()
+    self.machines.remove(old)
+    for voters in (self.voters, self.sound_voters):
+      voters[voters.index(old)] = new
+    self._links["shop", old.name].target = new.endpoint
 
   def tasks(self) -> List[Tuple[Machine, str]]:
     """Returns what is to do by the status of each machine. One may take seconds to answer."""
@@ -128,7 +173,8 @@ class Site(contextlib.ExitStack):
     self.clock.set(-30 * DAY)
     self._cert("init")
     for kind, name, *flags in (("client", "admin", "--role=admin"), ("client", "shop", *_PREFIXES),
-                               *(("node", name, "--host=127.0.0.1") for name in names)):
+                               *(("node", name, f"--host=127.0.0.1,{name}.test")
+                                 for name in (*names, _SPARE))):
       self._cert(kind, name, *flags, f"--valid-for={_CERTIFICATE_SECONDS}s",
                  f"--out={self._tls(name)}")
     self.clock.set(0)
@@ -139,7 +185,16 @@ class Site(contextlib.ExitStack):
     self.callback(machine.disk.close)
     self.callback(machine.discard)
     self.machines.append(machine)
+    machine.clock.set(self.clock.offset_seconds)
+    if self._needs.has_names and client_directory:
+      server = self.name_servers[name] = NameServer(self.folder, len(self.machines))
+      self.callback(server.close)
+      machine.program = (*server.prefix, *machine.program)
     return machine.start()
+
+  def _add_voter(self, name: str, *flags: str, **options) -> Machine:
+    return self._add(name, self._tls("admin"), f"--tls-dir={self._tls(name)}",
+                     "--redis-listen=127.0.0.1:0", RULES, *flags, **options)
 
   def _link(self, source: str, target: str, endpoint: str) -> str:
     link = self._links[source, target] = Relay(endpoint)
@@ -150,18 +205,16 @@ class Site(contextlib.ExitStack):
     endpoints = {name: f"127.0.0.1:{port}"
                  for name, port in zip(names, harness.free_ports(len(names)))}
     for name in names:
-      peers = [self._link(name, other, endpoint) if self._needs.has_links else endpoint
+      peers = [self._address(name, other, endpoint)
                for other, endpoint in endpoints.items() if other != name]
-      self.voters.append(self._add(
-          name, self._tls("admin"), f"--tls-dir={self._tls(name)}",
-          "--redis-listen=127.0.0.1:0", RULES, listen=endpoints[name], peers=",".join(peers)))
+      self.voters.append(self._add_voter(name, listen=endpoints[name], peers=",".join(peers)))
     self.wait_for_votes()
 
-  def _find_leader(self) -> Machine:
-    first = self.voters[0]
-    cluster.wait_for_outcome("OK", first.delete, b"none", level=kv.LEVEL_SERIAL)
-    return self.named(harness.wait_until(lambda: first.report().epoch.leader, SECONDS_MAX,
-                                         "a voter leads")) if len(self.voters) > 1 else first
+  def _address(self, source: str, target: str, endpoint: str) -> str:
+    """Returns where the voter `source` calls `target`, which listens at `endpoint`."""
+    if self._needs.has_links:
+      return self._link(source, target, endpoint)
+    return endpoint.replace("127.0.0.1", f"{target}.test") if self._needs.has_names else endpoint
 
   def _start_edge(self):
     self.entry.type("mirror", "add", *_PREFIXES)

@@ -2,25 +2,33 @@
 """The table of accidents: each one, at each kind of node. README.md says how to run a cell."""
 
 import argparse
+import concurrent.futures
 import os
+import random
 import shutil
 import subprocess
 import sys
+import time
 import unittest
 from pathlib import Path
-from typing import List, NamedTuple
+from typing import Dict, List, NamedTuple, Optional
 
 from machine import harness
 import network
 from accidents import (Accident, clock_ahead, clock_ahead_unnoticed, clock_behind,
                        clock_beyond_the_certificates, death_beside_a_busy_node,
                        disk_filled_by_another, disk_full_of_expiring_keys,
-                       disk_full_of_lasting_keys, disk_smaller_than_the_others, expired_certificate,
-                       flipped_bit, flipped_bit_at_start, frozen_process, keys_on_a_slow_disk,
+                       disk_full_of_lasting_keys, disk_just_filled_by_another,
+                       disk_smaller_than_the_others, expired_certificate, flipped_bit,
+                       flipped_bit_at_start, frozen_process, keys_on_a_slow_disk,
                        new_disk, old_copy, restored_snapshot, thin_link, thin_uplink,
                        unreadable_sector, value_too_large_for_the_link)
 from judge import Judge
+from outages import (boot_with_a_clock_ahead, boot_with_a_clock_behind, briefly_paused_machine,
+                     hanging_disk, partition, passing_read_errors, paused_machine,
+                     silent_name_server, suspended_machine, suspended_while_cut_off)
 from promises import NO_LOSS, Loss, Phase
+from routines import Routine, backup, export, replacement, restart, routines_for
 from sites import SECONDS_MAX, UPLOAD, Needs, Site, Struck
 from workload import Workload
 
@@ -32,10 +40,12 @@ class Cell(NamedTuple):
   struck: Struck
   may_lose: Loss = NO_LOSS
   release_only: bool = False
+  routine: Optional[Routine] = None  # In the sample. A release draws one for each other cell.
 
   @property
   def name(self) -> str:
-    return f"{self.accident.__name__}-{self.struck.name.lower()}"
+    routine = f"+{self.routine.__name__}" if self.routine else ""
+    return f"{self.accident.__name__}-{self.struck.name.lower()}{routine}"
 
 
 EXPIRED = Loss("the keys that have expired by the wrong clock", lambda key: key.expires)
@@ -100,6 +110,9 @@ TABLE = [
     Cell(disk_filled_by_another, EDGE, release_only=True),
     Cell(disk_filled_by_another, ALL, release_only=True),
 
+    Cell(disk_just_filled_by_another, VOTER, routine=restart),
+    Cell(disk_just_filled_by_another, LEADER, release_only=True),
+
     Cell(keys_on_a_slow_disk, ALL, release_only=True),
 
     Cell(frozen_process, LONE, release_only=True),
@@ -133,6 +146,38 @@ TABLE = [
     Cell(restored_snapshot, VOTER),
     Cell(restored_snapshot, LEADER, release_only=True),
     Cell(restored_snapshot, EDGE, may_lose=UNDONE, release_only=True),
+
+    Cell(hanging_disk, LONE, release_only=True),
+    Cell(hanging_disk, VOTER, routine=backup),
+    Cell(hanging_disk, LEADER, release_only=True),
+
+    Cell(passing_read_errors, LONE, release_only=True),
+    Cell(passing_read_errors, VOTER, release_only=True),
+    Cell(passing_read_errors, LEADER, release_only=True),
+    Cell(passing_read_errors, EDGE, release_only=True),
+    Cell(passing_read_errors, ALL, routine=export),
+
+    Cell(paused_machine, VOTER, routine=replacement),
+    Cell(paused_machine, LEADER, release_only=True),
+    Cell(briefly_paused_machine, VOTER, release_only=True),
+
+    Cell(suspended_machine, LONE, release_only=True),
+    Cell(suspended_machine, VOTER, release_only=True),
+    Cell(suspended_machine, LEADER, release_only=True),
+    Cell(suspended_machine, EDGE, release_only=True),
+    Cell(suspended_while_cut_off, VOTER, release_only=True),
+    Cell(suspended_while_cut_off, EDGE, release_only=True),
+
+    Cell(boot_with_a_clock_ahead, VOTER, routine=export),
+    Cell(boot_with_a_clock_ahead, LEADER, release_only=True),
+    Cell(boot_with_a_clock_behind, VOTER, release_only=True),
+
+    Cell(silent_name_server, VOTER, release_only=True),
+    Cell(silent_name_server, LEADER, release_only=True),
+
+    Cell(partition, VOTER, release_only=True),
+    Cell(partition, LEADER, release_only=True),
+    Cell(partition, EDGE, release_only=True),
 ]
 
 
@@ -155,7 +200,7 @@ class CellTest(harness.TestCase):
       workload = Workload(site, cell.may_lose)
       workload.lay_in_stock()
       judge = Judge(site, workload, self._patience_seconds)
-      judge.judge(cell.accident(site, workload))
+      judge.judge(cell.accident(site, workload), cell.routine)
     if judge.failures:
       self.fail("\n".join(f"{check}: {failure}" for check, failure in judge.failures.items()))
 
@@ -167,20 +212,65 @@ class CellTest(harness.TestCase):
 
 def parse_flags() -> argparse.Namespace:
   parser = argparse.ArgumentParser(description=__doc__)
-  parser.add_argument("names", nargs="*", metavar="CELL", help="the cells to run")
-  parser.add_argument("--release", action="store_true", help="the cells that only a release runs")
-  parser.add_argument("--list", action="store_true", help="print the table, and run nothing")
+  parser.add_argument("names", nargs="*", metavar="CELL[+ROUTINE]", help="the cells to run")
+  parser.add_argument("--release", action="store_true",
+                      help="each cell that has no routine in the sample, with one by the seed")
+  parser.add_argument("--draw", type=int, metavar="COUNT",
+                      help="so many combinations of a cell and a routine, drawn by the seed")
+  parser.add_argument("--seed", type=int, default=0, help="of --draw, and of --release's routines")
+  parser.add_argument("--jobs", type=int, metavar="COUNT",
+                      help="how many cells run at a time; with --draw, three for each core")
+  parser.add_argument("--list", action="store_true", help="print the cells, and run nothing")
   parser.add_argument("--patience", type=float, default=SECONDS_MAX, metavar="SECONDS",
                       help="how long a check waits before it fails")
   flags = parser.parse_args()
-  if unknown := set(flags.names) - {cell.name for cell in TABLE}:
-    parser.error(f"--list has no cell {', '.join(unknown)}")
+  if unknown := set(flags.names) - set(by_name()):
+    parser.error(f"the table has no cell {', '.join(unknown)}")
+  if flags.draw is not None and not 0 < flags.draw <= len(combinations()):
+    parser.error(f"--draw takes from 1 to {len(combinations())}")
   return flags
 
 
-def print_table():
-  for cell in TABLE:
-    print(f"{cell.name}{' (release)' * cell.release_only} may lose {cell.may_lose.words}")
+def combinations() -> List[Cell]:
+  return [cell._replace(routine=routine) for cell in TABLE for routine in routines_for(cell.struck)]
+
+
+def by_name() -> Dict[str, Cell]:
+  return {cell.name: cell
+          for cell in combinations() + [cell._replace(routine=None) for cell in TABLE]}
+
+
+def with_routine(cell: Cell, seed: int) -> Cell:
+  """What a cell draws depends on no other cell."""
+  chance = random.Random(f"{seed} {cell.name}")
+  return cell._replace(routine=chance.choice(routines_for(cell.struck)))
+
+
+def chosen_cells(flags: argparse.Namespace) -> List[Cell]:
+  if flags.names:
+    return [by_name()[name] for name in flags.names]
+  if flags.draw:
+    return random.Random(flags.seed).sample(combinations(), flags.draw)
+  if flags.release:
+    return [with_routine(cell, flags.seed) for cell in TABLE if not cell.routine]
+  return [cell for cell in TABLE if flags.list or not cell.release_only]
+
+
+def run_side_by_side(cells: List[Cell], job_count: int, patience_seconds: float) -> bool:
+  """Gives each cell a process, and so namespaces, of its own. Prints the output of failed ones."""
+  def passes(cell: Cell) -> bool:
+    began_at = time.monotonic()
+    done = subprocess.run([sys.executable, __file__, cell.name, f"--patience={patience_seconds}"],
+                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+    output = done.stdout if done.returncode else ""
+    print(f"{output}{'FAILED' if done.returncode else 'passed'} in "
+          f"{time.monotonic() - began_at:3.0f} s: {cell.name}", flush=True)
+    return done.returncode == 0
+
+  with concurrent.futures.ThreadPoolExecutor(job_count) as pool:
+    failed = [cell.name for cell, passed in zip(cells, pool.map(passes, cells)) if not passed]
+  print(f"{len(cells) - len(failed)} passed, {len(failed)} failed", *failed)
+  return not failed
 
 
 def shard_of(cells: List[Cell]) -> List[Cell]:
@@ -193,14 +283,16 @@ def shard_of(cells: List[Cell]) -> List[Cell]:
 
 def main() -> int:
   flags = parse_flags()
+  cells = chosen_cells(flags)
   if flags.list:
-    print_table()
+    for cell in cells:
+      print(f"{cell.name}{' (release)' * cell.release_only} may lose {cell.may_lose.words}")
     return 0
+  if job_count := flags.jobs or flags.draw and 3 * len(os.sched_getaffinity(0)):
+    return 0 if run_side_by_side(cells, job_count, flags.patience) else 1
   # There it may mount small disks, and no other program takes the port of a node that restarts.
   network.become_router()
   subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-  cells = [cell for cell in TABLE
-           if (cell.name in flags.names if flags.names else cell.release_only == flags.release)]
   suite = unittest.TestSuite(CellTest(cell, flags.patience) for cell in shard_of(cells))
   return 0 if unittest.TextTestRunner(sys.stdout).run(suite).wasSuccessful() else 1
 

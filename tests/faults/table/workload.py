@@ -8,6 +8,7 @@ from client import SESSIONS, Client, Refusal
 from cluster import kv, kv_grpc
 from folder import Folder
 from promises import Loss, Phase, Promises
+from races import Races
 from sites import DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Site
 
 DATA = b"data/"  # Keys of the hub that no mirror copies.
@@ -60,11 +61,17 @@ class Workload:
   def __init__(self, site: Site, loss: Loss):
     self._site = site
     self.promises = Promises(site.clock, loss)
-    self.clients = {machine: Client(machine, self.promises) for machine in site.machines}
-    for client in self.clients.values():
-      site.callback(client.close)
+    self.clients: Dict[Machine, Client] = {}
+    for machine in site.machines:
+      self.add_client(machine)
     self.folder = Folder(site)
+    self.races = Races(site, self.clients)
+    self.bulk_prefix = (UPLOAD if site.edge in site.struck else DATA) + b"bulk/"
     self._hub_rounds, self._edge_rounds, self._bulks = (itertools.count() for _ in range(3))
+
+  def add_client(self, machine: Machine):
+    self.clients[machine] = Client(machine, self.promises)
+    self._site.callback(self.clients[machine].close)
 
   def lay_in_stock(self):
     site = self._site
@@ -83,10 +90,9 @@ class Workload:
 
   def write_bulk(self):
     """Writes a segment's worth of keys that live for an hour, at the side that is struck."""
-    is_edge = self._site.edge in self._site.struck
     client = self.clients[self._site.struck[0]]
     for _ in range(5):
-      prefix = (UPLOAD if is_edge else DATA) + b"bulk/%d/" % next(self._bulks)
+      prefix = self.bulk_prefix + b"%d/" % next(self._bulks)
       self._insist(client.put, *(prefix + b"%d" % n for n in range(60)), ttl=HOUR, size=15_000)
 
   def write_scrap(self, stub: kv_grpc.KvServiceStub, count: int, key_bytes: int,
