@@ -105,7 +105,10 @@ class Judge:
     print(f"{time.monotonic() - self._began_at:6.1f} s  {words}", flush=True)
 
   def success_is_complete(self, _: float):
-    """Asks the struck machines alone, so a command may fail."""
+    """Asks the struck machines alone, so a command may fail. Clients meet the damage first."""
+    for machine in self._site.struck:
+      with self._impatience(machine):
+        self._read_by_all_protocols(machine)
     commands = self._commands
     calls = [(command, machine) for machine in self._site.struck
              for command in (commands.export, commands.scan, commands.count)]
