@@ -35,9 +35,10 @@ class Protocol(enum.Enum):
 class Refusal(Exception):
   """A call was refused, or got no answer."""
 
-  def __init__(self, words: str, reason: str = ""):
+  def __init__(self, words: str, reason: str = "", is_unavailable: bool = False):
     super().__init__(words)
     self.reason = reason
+    self.is_unavailable = is_unavailable  # The answer tells the client to try another node.
 
 
 class Client:
@@ -186,7 +187,8 @@ class Client:
       if error.code() == grpc.StatusCode.DEADLINE_EXCEEDED:
         self.patience_seconds = self.later_patience_seconds
       reason = reason_of(error)
-      raise Refusal(f"{self.machine} says {reason}: {error.details()}", reason) from None
+      raise Refusal(f"{self.machine} says {reason}: {error.details()}", reason,
+                    error.code() == grpc.StatusCode.UNAVAILABLE) from None
 
   def _grpc(self, method: str, request):
     with self._refusing_as_grpc():
@@ -228,7 +230,7 @@ class Client:
       answer = harness.ask(connection, method, f"/v1/kv/{key.decode()}?level={level}", body)
     if answer.status >= 300 and (method, answer.status) != ("GET", 404):
       raise Refusal(f"{self.machine} says {answer.status} by HTTP: {answer.body}",
-                    str(answer.status))
+                    is_unavailable=answer.status == 503)
     return answer
 
   def _redis(self, commands: Iterable[tuple]) -> list:

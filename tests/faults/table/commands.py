@@ -15,9 +15,10 @@ from workload import DATA, Workload
 # A call that takes longer is taken to wait at a node that cannot serve it.
 _CALL_SECONDS = 5
 _KEPT = (DATA + b"kept").decode()
-AT_ONE = (f"get {_KEPT}", "put probe/one 1", f"scan --prefix={_KEPT}")
-AT_A_MAJORITY = (f"get {_KEPT} --level=quorum", "put probe/quorum 1 --level=quorum",
-                 "incr probe/serial --level=serial")
+# These need no key that an accident may have damaged.
+AT_A_MAJORITY = ("put probe/quorum 1 --level=quorum", "put probe/serial 1 --level=serial")
+_EVERYDAY = (f"get {_KEPT}", f"get {_KEPT} --level=quorum", f"scan --prefix={_KEPT}",
+             "put probe/one 1", *AT_A_MAJORITY)
 
 
 def _failure(done: harness.Result) -> str:
@@ -39,7 +40,7 @@ class Commands:
     self._site, self._workload = site, workload
 
   def unserved(self, machine: Machine, then: Sequence[Machine],
-               calls: Sequence[str] = AT_ONE + AT_A_MAJORITY) -> str:
+               calls: Sequence[str] = _EVERYDAY) -> str:
     def failure(call: str) -> str:
       words = _failure(machine.slipctl(*call.split(), f"--timeout={_CALL_SECONDS}s", then=then))
       return words and f"`{call}` has {words}"
@@ -50,7 +51,7 @@ class Commands:
   def export(self, machine: Machine, then: Sequence[Machine] = (),
              seconds: float = SECONDS_MAX) -> str:
     done = machine.slipctl("export", f"--timeout={seconds}s", then=then)
-    return _failure(done) or self._check("export", machine, done, self._prefixes(machine))
+    return _failure(done) or self._check("export", machine, done)
 
   def scan(self, machine: Machine, then: Sequence[Machine] = (),
            seconds: float = SECONDS_MAX) -> str:
@@ -79,15 +80,12 @@ class Commands:
         return _failure(done)
       self._site.offline("snapshot", "verify", done.json["path"])
       content = self._site.offline("export", f"--snapshot={done.json['path']}")
-    return self._check("snapshot fetch, and verify too,", machine, content._replace(
-        error=done.error), self._prefixes(machine))
+    return self._check("snapshot fetch, and verify too,", machine, done._replace(out=content.out))
 
-  def _prefixes(self, machine: Machine) -> tuple:
-    return self._workload.prefixes_at(machine)
-
-  def _check(self, command: str, machine: Machine, done: harness.Result, prefixes: tuple) -> str:
+  def _check(self, command: str, machine: Machine, done: harness.Result,
+             prefixes: tuple = ()) -> str:
     found = _values(done)
-    stock = {key: values for prefix in prefixes
+    stock = {key: values for prefix in prefixes or self._workload.prefixes_at(machine)
              for key, values in self._workload.promises.stock(prefix).items()}
     wrong = sorted(key.decode() for key, values in stock.items() if found.get(key) not in values)
     assert not wrong, (f"{command} at {machine} exits with 0 without {len(wrong)} of {len(stock)} "

@@ -80,8 +80,9 @@ class Judge:
     if routine:
       self._step("routine", self.routine_ends)
     self._promises.phase = Phase.AFTER
-    self._step("afterwards", self.copies_are_whole, *self._strike.afterwards, self.disks_level_off,
-               self.new_keys_live, self.folders_are_whole, self.backup_is_whole, self.restart_works,
+    self._step("afterwards", self.first_export_is_complete, self.copies_are_whole,
+               *self._strike.afterwards, self.disks_level_off, self.new_keys_live,
+               self.folders_are_whole, self.backup_is_whole, self.restart_works,
                self.no_write_has_lost, self.nothing_is_to_do)
 
   def _begin(self, routine: Routine):
@@ -241,6 +242,10 @@ class Judge:
 
   def nobody_visits_the_edge(self, _: float):
     assert not (commands := self._operator.commands_at_edge), f"it has taken {commands} there"
+
+  def first_export_is_complete(self, _: float):
+    """The machine may still be healing, and refuse."""
+    self._commands.export(self._site.struck[0], seconds=_SILENT_COMMAND_SECONDS)
 
   def copies_are_whole(self, seconds: float):
     wait_until_none(lambda: self._workload.broken_copies(self._site.machines), seconds)

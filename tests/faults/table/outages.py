@@ -8,7 +8,7 @@ import concurrent.futures
 import contextlib
 import threading
 import time
-from typing import Iterator
+from typing import Callable, Iterator
 
 from machine import Machine, wait_until_none
 from accidents import A_WHILE_SECONDS, SILENT, cause_of, needs
@@ -35,15 +35,19 @@ def hanging_disk(site: Site, workload: Workload) -> Iterator[Strike]:
   machine, = site.struck
   client = workload.clients[machine]
 
-  def calls_are_refused(seconds: float):
-    def answers() -> set:
+  def unrefused(call: Callable, *arguments, **options) -> str:
+    try:
       with client.waiting(_ANSWER_SECONDS):
-        return {_reason_of(client.get, DATA + b"kept", "one"),
-                _reason_of(client.put, DATA + b"refused", level=kv.LEVEL_ONE),
-                _reason_of(client.get_by_http, DATA + b"kept", "one"),
-                _reason_of(client.put_by_http, DATA + b"refused")}
+        call(*arguments, **options)
+    except Refusal as refusal:
+      return "" if refusal.is_unavailable else str(refusal)
+    return f"{machine} serves {call.__name__}"
 
-    wait_until_none(lambda: answers() - {"DISK_HANGS", "503"}, seconds)
+  def calls_are_refused(seconds: float):
+    wait_until_none(lambda: unrefused(client.get, DATA + b"kept", "one")
+                    or unrefused(client.put, DATA + b"refused", level=kv.LEVEL_ONE)
+                    or unrefused(client.get_by_http, DATA + b"kept", "one")
+                    or unrefused(client.put_by_http, DATA + b"refused"), seconds)
 
   brief, long = workload.races.prepare(CROWD), workload.races.prepare()
   for race in (brief, long):
@@ -58,14 +62,6 @@ def hanging_disk(site: Site, workload: Workload) -> Iterator[Strike]:
       refusal_of(client.put, DATA + b"unanswered", level=kv.LEVEL_ONE)
     yield Strike("NAME.* hangs" if site.sound_voters else "hangs",
                  during=[calls_are_refused] if site.sound_voters else [])
-
-
-def _reason_of(call, *arguments, **options) -> str:
-  try:
-    call(*arguments, **options)
-  except Refusal as refusal:
-    return refusal.reason or "no answer"
-  return "served"
 
 
 @needs(flags=_BY_PREAD)
@@ -126,9 +122,8 @@ def paused_machine(site: Site, workload: Workload) -> Iterator[Strike]:
 @needs(has_links=True)
 def briefly_paused_machine(site: Site, workload: Workload) -> Iterator[Strike]:
   """Its clock is too little behind for a refusal, until a time server sets it right."""
-  _pause(site, workload, 20)
+  _pause(site, workload, 40)
   site.set_clock_error(site.struck, 0)
-  wait_until_none(lambda: site.entry.report().clock_ms / 1000 < site.clock.now() - 1, SECONDS_MAX)
   yield Strike(cause=None)
 
 

@@ -87,13 +87,13 @@ class Promises:
   def stock(self, prefix: bytes) -> Dict[bytes, Set[bytes]]:
     """Returns the keys that even a copy that lags has had until now, with their values.
 
-    Damage is no excuse for passing a key by, as the node knows of it.
+    Damage is no excuse for passing a key by, until the operator has given it up.
     """
     now = self._clock.now()
     return {promise.key: promise.values for promise in self.under(prefix)
             if promise.phase == Phase.STOCK and None not in promise.values
             and now < promise.lives_until - _SLACK_SECONDS
-            and (promise.is_hit or not self.may_be_lost(promise))}
+            and (not self.may_be_lost(promise) or promise.is_hit and self.phase < Phase.AFTER)}
 
   def broken(self, keys: Iterable[bytes], read: Callable[[], Dict[bytes, bytes]]) -> str:
     """Returns in words how what `read` finds differs from the promises of `keys`, if it does."""

@@ -22,6 +22,8 @@ from sites import DAY, SECONDS_MAX, Site
 
 # A node may still make a write whose client has waited for under 750 ms.
 _GIVE_UP_SECONDS = 1.5
+# Versions count milliseconds, so writes that are closer together are concurrent.
+_SLACK_SECONDS = 0.005
 _SESSION_SECONDS = 20 * DAY
 _PREFIXES = {Protocol.GRPC: b"race/grpc/", Protocol.HTTP: b"race/http/",
              Protocol.REDIS: b"redis/0/race:session:"}
@@ -53,7 +55,8 @@ def _fault(writes: List[_Write], found: Optional[bytes], has_read_all: bool) -> 
     is_due = any(write.is_acknowledged and (write.is_at_quorum or has_read_all) for write in writes)
     return "is gone" if is_due or found is not None else ""
   for loser in reversed(writes):
-    if not loser.is_acknowledged or loser.began_at < winner.ended_at or winner.may_win:
+    is_later = loser.began_at > winner.ended_at + _SLACK_SECONDS
+    if not loser.is_acknowledged or not is_later or winner.may_win:
       continue
     words = f"{loser} has lost to an earlier one, {winner}"
     if loser.has_right_clock and winner.has_right_clock:

@@ -159,13 +159,13 @@ TABLE = [
 
     Cell(paused_machine, VOTER, routine=replacement),
     Cell(paused_machine, LEADER, release_only=True),
-    Cell(briefly_paused_machine, VOTER, release_only=True),
+    Cell(briefly_paused_machine, VOTER, routine=restart),
 
     Cell(suspended_machine, LONE, release_only=True),
     Cell(suspended_machine, VOTER, release_only=True),
     Cell(suspended_machine, LEADER, release_only=True),
     Cell(suspended_machine, EDGE, release_only=True),
-    Cell(suspended_while_cut_off, VOTER, release_only=True),
+    Cell(suspended_while_cut_off, VOTER, routine=export),
     Cell(suspended_while_cut_off, EDGE, release_only=True),
 
     Cell(boot_with_a_clock_ahead, VOTER, routine=export),
