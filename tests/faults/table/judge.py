@@ -41,9 +41,9 @@ class Strike(NamedTuple):
   logged: Optional[str] = None
   # The struck machine reaches no other, so it may serve old values at the level one.
   is_cut_off: bool = False
-  # Checks of its own. Those of `passed` come before the operator does anything.
+  # Checks of its own. Those of `over` come when it has passed, before the operator does anything.
   during: Sequence[Check] = ()
-  passed: Sequence[Check] = ()
+  over: Sequence[Check] = ()
   afterwards: Sequence[Check] = ()
 
 
@@ -75,7 +75,7 @@ class Judge:
     if routine and not self._was_told_at_once:
       self._begin(routine)
     next(accident, None)
-    self._step("passed", *self._strike.passed)
+    self._step("over", *self._strike.over)
     self._step("advice", self.advice_works, self.nobody_visits_the_edge)
     if routine:
       self._step("routine", self.routine_ends)

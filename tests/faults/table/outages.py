@@ -82,7 +82,7 @@ def passing_read_errors(site: Site, workload: Workload) -> Iterator[Strike]:
   words = "NAME has damaged keys|the disk of NAME reports errors|damaged"
   yield Strike(cause_of(site, words, "damage"),
                logged="event=damage" if site.sound_voters else None,
-               passed=[sound_keys_return, an_export_is_complete])
+               over=[sound_keys_return, an_export_is_complete])
   for machine in site.struck:
     machine.disk.set_striped(False)
 
