@@ -41,6 +41,8 @@ class Strike(NamedTuple):
   logged: Optional[str] = None
   # The struck machine reaches no other, so it may serve old values at the level one.
   is_cut_off: bool = False
+  # The edge stays with a struck voter that serves, but cannot give it all keys.
+  may_hold_the_edge_up: bool = False
   # Checks of its own. Those of `over` come when it has passed, before the operator does anything.
   during: Sequence[Check] = ()
   over: Sequence[Check] = ()
@@ -179,9 +181,12 @@ class Judge:
         if not may_be_free and client.lock(HELD_LOCK, HOUR):
           wrong.append(f"{machine} grants a lock that is held")
 
+  def _must_the_edge_follow(self) -> bool:
+    return self._site.edge not in self._site.struck and not self._strike.may_hold_the_edge_up
+
   def mirrors_follow(self, seconds: float):
     site = self._site
-    if site.sound_voters and site.edge not in site.struck:
+    if site.sound_voters and self._must_the_edge_follow():
       wait_until_none(lambda: self._workload.broken_copies([site.edge, *site.sound_voters],
                                                            (DOWNLOAD, UPLOAD)), seconds)
 
@@ -201,7 +206,7 @@ class Judge:
     """Without a sound voter an apply may fail, and what it leaves is judged afterwards."""
     site = self._site
     if site.sound_voters:
-      self._workload.roll_out([] if site.edge in site.struck else [site.edge], seconds)
+      self._workload.roll_out([site.edge] if self._must_the_edge_follow() else [], seconds)
     else:
       self._workload.folder.apply(GRACE_SECONDS)
 

@@ -81,7 +81,7 @@ def passing_read_errors(site: Site, workload: Workload) -> Iterator[Strike]:
   assert any(refusals) or site.sound_voters, "no read has failed"
   words = "NAME has damaged keys|the disk of NAME reports errors|damaged"
   yield Strike(cause_of(site, words, "damage"),
-               logged="event=damage" if site.sound_voters else None,
+               logged="event=damage" if site.sound_voters else None, may_hold_the_edge_up=True,
                over=[sound_keys_return, an_export_is_complete])
   for machine in site.struck:
     machine.disk.set_striped(False)
