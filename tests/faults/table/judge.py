@@ -137,7 +137,8 @@ class Judge:
   def others_serve(self, seconds: float):
     """Runs rounds at all machines, as the accident begins and when it has lasted some graces."""
     site = self._site
-    sound = [machine for machine in site.machines if machine not in site.struck]
+    # A machine that is still joining gets no clients.
+    sound = [machine for machine in (*site.voters, site.edge) if machine not in site.struck]
     for due in (0, time.monotonic() + _GRACE_COUNT * GRACE_SECONDS):
       time.sleep(max(due - time.monotonic(), 0))  # This is the length of the accident.
       for machine in site.struck:
