@@ -21,17 +21,17 @@ void ClockStanding::OnStep(absl::Duration step) {
   const bool is_wrong = trust() == Trust::kWrong;
   if (!is_wrong && !IsBeyondSkew(step)) return;
   // Without a majority, nobody could ever clear a clock that was just set right.
-  if (is_sole_judge_ || !(is_wrong || (is_proven_ && expects_verdict_))) {
-    error_ = absl::ZeroDuration();
-    return Doubt();
-  }
+  if (is_sole_judge_ || !(is_wrong || (is_proven_ && expects_verdict_))) return StartOver();
+  is_error_a_guess_ = is_error_a_guess_ || !is_wrong;
   error_ += step;
   BeginEra();
 }
 
 void ClockStanding::OnCompared(const std::string& endpoint, uint64_t era,
                                const Comparison& comparison) {
-  if (era == era_) comparisons_[endpoint] = comparison;
+  if (era != era_) return;
+  comparisons_[endpoint] = comparison;
+  if (IsBeyondSkew(comparison.ahead)) is_error_a_guess_ = false;
 }
 
 void ClockStanding::OnFutureVersion(const std::string& endpoint) {
@@ -44,6 +44,9 @@ void ClockStanding::Judge(const Jury& jury, absl::Time now) {
   const size_t judge_count = jury.voter_count + 1;
   is_sole_judge_ = judge_count == 1;
   expects_verdict_ = jury.is_voter && 2 * (jury.reachable.size() + 1) > judge_count;
+  // The node had been cut off before the step, and has only now found that out.
+  if (trust() == Trust::kWrong && is_error_a_guess_ && has_met_silence_ && !expects_verdict_)
+    StartOver();
   std::vector<absl::Duration> differences;
   size_t agreeing_count = 1;
   for (const std::string& endpoint : jury.reachable) {
@@ -56,11 +59,17 @@ void ClockStanding::Judge(const Jury& jury, absl::Time now) {
   if (2 * agreeing_count > judge_count || IsBeyondSkew(error)) {
     error_ = error;
     is_proven_ = true;
+    is_error_a_guess_ = false;
   }
   // A node reviews its peers once before it knows the time.
   if (now == absl::InfinitePast()) return;
   wait_end_ = std::min(wait_end_, now + kWaitMax);
   has_waited_ = now >= wait_end_;
+}
+
+void ClockStanding::StartOver() {
+  error_ = absl::ZeroDuration();
+  Doubt();
 }
 
 void ClockStanding::Doubt() {
@@ -73,6 +82,7 @@ void ClockStanding::Doubt() {
 void ClockStanding::BeginEra() {
   ++era_;
   comparisons_.clear();
+  has_met_silence_ = false;
 }
 
 }  // namespace slipstream::gossip

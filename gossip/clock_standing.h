@@ -56,6 +56,8 @@ class ClockStanding {
   void OnCompared(const std::string& endpoint, uint64_t era, const Comparison& comparison);
   // The peer has failed to answer, or is no longer called.
   void Forget(const std::string& endpoint) { comparisons_.erase(endpoint); }
+  // An exchange has timed out. A step of the clock may get the node refused, but causes no silence.
+  void OnSilence() { has_met_silence_ = true; }
   // The peer has shown a version beyond the skew of this clock. A machine that was paused with all
   // its clocks has no other sign of that.
   void OnFutureVersion(const std::string& endpoint);
@@ -69,6 +71,7 @@ class ClockStanding {
   bool IsBeyondSkew(absl::Duration distance) const {
     return absl::AbsDuration(distance) > skew_max_;
   }
+  void StartOver();
   void Doubt();
   void BeginEra();
 
@@ -76,7 +79,9 @@ class ClockStanding {
   absl::Duration error_;
   bool is_proven_ = false;  // A majority has measured the clock since the last doubt.
   bool is_sole_judge_ = false;
-  bool expects_verdict_ = false;  // The node is a voter, and reaches a majority.
+  bool expects_verdict_ = false;   // The node is a voter, and reaches a majority.
+  bool is_error_a_guess_ = false;  // It is of steps alone, and no peer has confirmed it.
+  bool has_met_silence_ = false;   // In this era.
   bool has_waited_ = false;
   absl::Time wait_end_ = absl::InfiniteFuture();  // Until the first Judge after a doubt.
   uint64_t era_ = 0;

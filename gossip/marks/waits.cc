@@ -80,8 +80,15 @@ bool Waits::IsReached(const Wait& wait) const {
   if (wait.doubted.hlc != 0 && !ledger_.Covers({wait.doubted})) return false;
   if (wait.needs_all_present && !peer_marks_.AllPresentCover(wait.token)) return false;
   if (wait.level == Level::kOne) return ledger_.Covers(wait.token);
-  return peer_marks_.CountCovering(wait.token) >=
-         MembersNeeded(wait.level, peer_marks_.voter_count());
+  size_t count = peer_marks_.CountCovering(wait.token);
+  // A heartbeat may overtake the answer to the push, which alone says what was superseded.
+  for (const auto& [node_id, peer] : peer_marks_.present()) {
+    if (count > 0 && wait.first_written != 0 && is_pushing_(node_id, wait.token.Of(actor_)) &&
+        peer_marks_.Votes(peer) && peer_marks_.HasSynced(peer, wait.token)) {
+      --count;
+    }
+  }
+  return count >= MembersNeeded(wait.level, peer_marks_.voter_count());
 }
 
 bool Waits::IsMisdated(const Wait& wait) const {

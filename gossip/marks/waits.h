@@ -6,8 +6,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -76,6 +78,10 @@ class Waits {
   // clock is wrong, their outcome is unknown.
   enum class Clock { kUsable, kAwaited, kWrong };
   void set_clock(Clock clock) { clock_ = clock; }
+  // `is_pushing` says whether a peer has yet to answer a push of the own write with that HLC.
+  void set_is_pushing(std::function<bool(NodeId, base::Hlc)> is_pushing) {
+    is_pushing_ = std::move(is_pushing);
+  }
   // Lets no present wait last beyond `end`.
   void EndBy(absl::Time end);
   // Ends the waits that are over. `check` is PeerMarks::Check, or returns its cached result.
@@ -125,6 +131,7 @@ class Waits {
   std::map<base::Hlc, base::Version> superseded_;
   bool outruns_peers_ = false;
   Clock clock_ = Clock::kUsable;
+  std::function<bool(NodeId, base::Hlc)> is_pushing_ = [](NodeId, base::Hlc) { return false; };
 };
 
 }  // namespace slipstream::gossip

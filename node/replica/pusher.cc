@@ -1,6 +1,7 @@
 #include "node/replica/pusher.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -27,6 +28,14 @@ Pusher::Pusher(ProtocolState* state, HeartbeatExchange* heartbeats)
     : state_(*state), heartbeats_(*heartbeats), gathering_(state->options.push_queue_bytes_max) {
   // Only its push then saves an acknowledged write from a crash.
   if (state_.options.storage.sync != storage::SyncPolicy::kAlways) gathering_.Stop();
+  state_.waits.set_is_pushing(std::bind_front(&Pusher::IsPushing, this));
+}
+
+bool Pusher::IsPushing(gossip::NodeId node_id, base::Hlc hlc) const {
+  const auto link = links_.find(node_id);
+  if (link == links_.end()) return false;
+  const auto stretch = link->second.stretches.lower_bound(hlc);
+  return stretch != link->second.stretches.end() && stretch->second < hlc;
 }
 
 void Pusher::Advance(absl::Time now) {
@@ -109,11 +118,14 @@ void Pusher::Send(gossip::NodeId node_id, Link& link, PushLoad load) {
   if (stretch.after == 0) stretch.base = state_.store.keeper().base();
   link.record_count += load.record_count;
   link.bytes += load.bytes;
+  const base::Hlc through = stretch.through;
+  link.stretches[through] = stretch.after;
   link.conversation.Call(state_.BulkRouteTo(node_id, load.release_lsn, state_.scope()),
                          std::move(load.request),
-                         [this, &link, node_id, count = load.record_count,
+                         [this, &link, node_id, through, count = load.record_count,
                           bytes = load.bytes](const Reply<PushRecordsResponse>& reply) {
                            link.bytes -= bytes;
+                           link.stretches.erase(through);
                            OnReply(node_id, count, reply);
                          });
 }

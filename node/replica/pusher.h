@@ -79,10 +79,12 @@ class Pusher {
     PushQueue queue;
     bool is_due = false;  // The queue has writes that gather no longer.
     gossip::Backpressure pressure;
-    uint64_t record_count = 0;  // The records in flight.
-    size_t bytes = 0;           // Their size.
+    uint64_t record_count = 0;                 // The records in flight.
+    size_t bytes = 0;                          // Their size.
+    std::map<base::Hlc, base::Hlc> stretches;  // Of those pushes: `after` by `through`.
   };
 
+  bool IsPushing(gossip::NodeId node_id, base::Hlc hlc) const;
   bool MaySend(const Link& link) const;
   void Send(gossip::NodeId node_id, Link& link, PushLoad load);
   void OnReply(gossip::NodeId node_id, uint64_t record_count,

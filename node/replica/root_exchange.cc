@@ -181,7 +181,10 @@ void RootExchange::OnFailed(const gossip::Member& member, const Reply<ExchangeRo
     const NodeSummary own = DescribeForGossip().responder;
     if (IsLoaded(member, own)) return Send(member, own, reply.at.now);
   }
-  state_.clock.Change([&member](gossip::ClockStanding& clock) { clock.Forget(member.endpoint); });
+  state_.clock.Change([&](gossip::ClockStanding& clock) {
+    clock.Forget(member.endpoint);
+    if (absl::IsDeadlineExceeded(error)) clock.OnSilence();
+  });
   state_.gossiper.OnExchangeFailed(member.endpoint, error);
   listeners_.on_members_changed();
 }

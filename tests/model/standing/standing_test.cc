@@ -37,15 +37,15 @@ enum class Event {
   kSendToFirst,
   kFirstAnswers,
   kExchangeWithSecond,
-  kFirstFails,
-  kSecondFails,
+  kFirstRefuses,
+  kSecondIsSilent,
   kFirstShowsVersion,
   kTimePasses,
 };
 constexpr std::array kEventNames = {
-    "step ahead", "step back", "suspend",           "wake ahead",
-    "pause",      "send to 0", "0 answers",         "exchange with 1",
-    "0 fails",    "1 fails",   "0 shows a version", "2 s pass"};
+    "step ahead", "step back",   "suspend",           "wake ahead",
+    "pause",      "send to 0",   "0 answers",         "exchange with 1",
+    "0 refuses",  "1 is silent", "0 shows a version", "2 s pass"};
 
 // The node's belief, and the truth.
 class World {
@@ -59,8 +59,8 @@ class World {
     if (event == Event::kStepBack || event == Event::kPause) return error_hours_ > -1;
     if (event == Event::kSendToFirst) return !sent_.has_value();
     if (event == Event::kFirstAnswers) return sent_.has_value();
-    if (event == Event::kFirstFails) return reachable_[0];
-    if (event == Event::kSecondFails) return reachable_[1];
+    if (event == Event::kFirstRefuses) return reachable_[0];
+    if (event == Event::kSecondIsSilent) return reachable_[1];
     if (event == Event::kFirstShowsVersion) return reachable_[0] && error_hours_ < 0;
     return event == Event::kSuspend || event == Event::kExchangeWithSecond || clock_.is_awaited();
   }
@@ -76,7 +76,12 @@ class World {
     if (!is_blind_ && error_hours_ != 0 && clock_.trust() == Trust::kTrusted)
       return "a wrong clock is trusted";
     if (!is_blind_ && error_hours_ == 0 && is_wrong) return "a right clock is called wrong";
-    if (was_wrong && !is_wrong && !is_step && !is_blind_) return "a wrong clock is forgiven";
+    const bool was_cut_off = is_unwitnessed_ && has_met_silence_ && !ReachesMajority();
+    if (was_cut_off && is_wrong) return "a step is held against a clock whose peers were silent";
+    if (was_wrong && !is_wrong && !is_step && !is_blind_ && !was_cut_off)
+      return "a wrong clock is forgiven";
+    if (was_wrong && !is_wrong && was_cut_off) NoteDoubt();
+    is_unwitnessed_ = is_unwitnessed_ && is_wrong;
     if (is_step && !was_wrong && !before.ReachesMajority() && is_wrong)
       return "a step is held against a clock that nobody can judge";
     if (is_step && before.clock_.trust() == Trust::kTrusted && before.ReachesMajority() &&
@@ -129,9 +134,11 @@ class World {
         return Answer(0, *std::exchange(sent_, absl::nullopt));
       case Event::kExchangeWithSecond:
         return Answer(1, Send(1));
-      case Event::kFirstFails:
+      case Event::kFirstRefuses:
         return Fail(0);
-      case Event::kSecondFails:
+      case Event::kSecondIsSilent:
+        clock_.OnSilence();
+        has_met_silence_ = true;
         return Fail(1);
       case Event::kFirstShowsVersion:
         return ShowVersion();
@@ -145,6 +152,8 @@ class World {
     error_hours_ += hours;
     const bool was_wrong = clock_.trust() == Trust::kWrong;
     clock_.OnStep(absl::Hours(hours));
+    has_met_silence_ = false;
+    if (!was_wrong) is_unwitnessed_ = true;
     if (!was_wrong && clock_.trust() != Trust::kWrong) NoteDoubt();
   }
 
@@ -158,6 +167,7 @@ class World {
 
   void NoteDoubt() {
     doubted_at_ = now_;
+    has_met_silence_ = false;
     is_blind_ = is_blind_ && clock_.trust() == Trust::kWrong;
   }
 
@@ -168,6 +178,8 @@ class World {
 
   void Answer(size_t peer, const Exchange& exchange) {
     reachable_[peer] = true;
+    if (exchange.era == clock_.era() && exchange.comparison.ahead != absl::ZeroDuration())
+      is_unwitnessed_ = false;
     clock_.OnCompared(EndpointOf(peer), exchange.era, exchange.comparison);
   }
 
@@ -200,6 +212,8 @@ class World {
   ClockStanding clock_{kClockSkewMax};
   // The clock has changed without a sign, and the node has had no reason to doubt it since.
   bool is_blind_ = false;
+  bool is_unwitnessed_ = false;  // No peer has disagreed since the step that made the clock wrong.
+  bool has_met_silence_ = false;
   std::array<bool, kPeerCount> reachable_ = {};
   absl::optional<Exchange> sent_;
   absl::Time now_ = absl::UnixEpoch();

@@ -103,14 +103,9 @@ class Machines {
       world_.network.Cut(victim.index(), other.index());
       world_.network.Cut(other.index(), victim.index());
     }
-    // Otherwise the step comes with the cut, as when it makes all certificates seem expired.
-    const bool knows_of_cut = is_cut_off && rng_.OneIn(3);
-    if (knows_of_cut) RunFor(absl::Seconds(5));
+    if (is_cut_off) RunFor(absl::Seconds(5));
+    if (!is_alone() && rng_.OneIn(is_cut_off ? 2 : 4)) victim.Crash(Death::kStop);
     const uint64_t lost_before = LostCount(victim);
-    // A node that reaches nobody when it starts, or when its clock is set, cannot know better.
-    const bool boots = is_cut_off && rng_.OneIn(2);
-    const bool is_unaware = boots || knows_of_cut;
-    if (boots) victim.Crash(Death::kStop);
     victim.clock().Step(step);
     victim.Start();
     if (step < absl::ZeroDuration()) behind_since_ = world_.scheduler.now();
@@ -132,7 +127,8 @@ class Machines {
     victim.Start();
     world_.network.MendAll();
     RunFor(grace());
-    if (!is_alone() && !is_unaware && LostCount(victim) != (restarts ? 0 : lost_before))
+    // A node that reaches nobody cannot know that its clock is wrong.
+    if (!is_alone() && !is_cut_off && LostCount(victim) != (restarts ? 0 : lost_before))
       Fail("disputed clock", "it has dropped values");
   }
 
