@@ -83,6 +83,44 @@ class HealingTest : public testing::EngineFixture {
   std::vector<Record> records_;
 };
 
+TEST_F(HealingTest, ARecordInQuarantineOutlastsCompactionAndAStartAndCanBeReadAgain) {
+  const auto recheck = [this] {
+    std::vector<Record> restored;
+    for (RecheckStep step{.next = base::KeyId{}}; step.next.has_value();) {
+      step = engine_->Recheck(*step.next, Noon()).value();
+      restored.insert(restored.end(), step.restored.begin(), step.restored.end());
+    }
+    return restored;
+  };
+  // A start reads the log behind the last checkpoint, and would refuse damage there.
+  options_.checkpoint_bytes = options_.segment_bytes;
+  Open();
+  Load();
+  const uint64_t place = PlaceIn(2);
+  fs_.FlipBit(SegmentPath(2), place, 0);
+  ScrubAll();
+  Rest();
+  ASSERT_OK(engine_->Close());
+  // The index of keys is built anew, and cannot read that key.
+  options_.key_index = false;
+  Open();
+  EXPECT_EQ(engine_->stats().damaged_key_count, 1);
+  ASSERT_OK(engine_->Close());
+  options_.key_index = true;
+  Open();
+  Rest();
+  EXPECT_THAT(recheck(), IsEmpty());
+
+  fs_.FlipBit(SegmentPath(2), place, 0);
+  const std::vector<Record> restored = recheck();
+  ASSERT_EQ(restored.size(), 1);
+  EXPECT_THAT(records_, ::testing::Contains(restored[0]));
+  ExpectAll();
+  const auto index = engine_->ListKeys({.first = restored[0].key}, KeyOrder::kRising);
+  ASSERT_NE(index, nullptr);
+  EXPECT_EQ(index->Next(1, 1000, Noon()).value()[0], restored[0].key);
+}
+
 TEST_F(HealingTest, ALostSectorCostsItsKeysUntilTheyAreHealedAndThenItsSegmentGoes) {
   Open();
   Load();

@@ -48,13 +48,14 @@ class ReadViewTest : public GrownFixture, public Client {
     ASSERT_OK(cluster_.at(0).engine().Flush(storage::Engine::FlushMode::kSync));
     Settle();
   }
-  // Flips a bit `distance` bytes before kValue. A second call takes that back.
+  // Flips a bit `distance` bytes before each kValue. A second call takes that back.
   void Flip(size_t index, size_t distance = 0) {
     storage::MemoryFileSystem& disk = cluster_.disk(index);
     const std::vector<std::string> names = disk.ListDirectory("data").value();
     for (const std::string& name : names) {
-      const size_t offset = disk.Contents("data/" + name).find(&kValue[1]);
-      if (offset != std::string::npos) disk.FlipBit("data/" + name, offset - 1 - distance, 0);
+      const std::string contents = disk.Contents("data/" + name);
+      for (size_t at = 0; (at = contents.find(&kValue[1], at + 1)) != std::string::npos;)
+        disk.FlipBit("data/" + name, at - 1 - distance, 0);
     }
   }
   void Damage(size_t index, size_t distance = 0) {
@@ -236,6 +237,21 @@ TEST_F(ReadViewTest, AKeyLeavesQuarantineWhenItsRecordCanBeReadAgain) {
   EXPECT_EQ(cluster_.at(0).store().VersionOf(base::KeyIdOf("p/k")), version);
   EXPECT_EQ(cluster_.Root(0), root);
   EXPECT_FALSE(cluster_.at(0).store().is_damaged());
+}
+
+TEST_F(ReadViewTest, MoreKeysThanCanBeNamedAreMissingUntilAllAreReadAgain) {
+  const size_t key_count = kQuarantinedMax + 100;
+  for (size_t number = 0; number < key_count; ++number)
+    cluster_.Put(0, absl::StrCat("p/", number), kValue);
+  ASSERT_OK(cluster_.at(0).engine().Flush(storage::Engine::FlushMode::kSync));
+  Flip(0);
+  for (size_t number = 0; number < key_count; ++number)
+    ASSERT_FALSE(cluster_.at(0).Get(absl::StrCat("p/", number), cluster_.now()).ok());
+  EXPECT_EQ(OfCount(0, prefix_), Shortfall::kDamage);
+  Flip(0);
+  while (cluster_.at(0).KeepMarks(cluster_.now() - absl::UnixEpoch(), cluster_.now()).value())
+    continue;
+  EXPECT_EQ(OfCount(0, prefix_), Shortfall::kNone);
 }
 
 TEST_F(ReadViewTest, ARecordThatCanBeReadAgainUndoesNoLaterWrite) {
