@@ -447,7 +447,6 @@ const base::DurationHistogram& Replica::difference_durations() const {
 absl::StatusOr<storage::WriteResult> Replica::WriteInOrder(
     absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
     absl::FunctionRef<absl::StatusOr<storage::WriteResult>()> write) {
-  if (!mutations.empty()) SLIP_RETURN_IF_ERROR(CheckDuty(gossip::Duty::kWrite));
   if (!storage::Nonblocking::IsOn()) storage::NoteDiskWait("writing");
   const base::Hlc last_hlc = engine().last_hlc();
   store_->order().Begin(last_hlc);

@@ -74,7 +74,7 @@ class Replica {
 
   // Data path. Thread-safe.
 
-  // Write, Transact and CommitStream fail as CheckDuty and CheckClock do.
+  // Write, Transact and CommitStream also fail as CheckClock does.
 
   // As Engine::Write; what was written is also queued to be pushed to the peers: see has_outgoing.
   absl::StatusOr<storage::WriteResult> Write(absl::Span<const storage::Mutation> mutations,

@@ -59,6 +59,7 @@ absl::Duration Consistency::Patience() const {
 }
 
 void Consistency::AwaitMet(Then then) const {
+  if (const absl::Status fit = CheckUse(); !fit.ok()) return then(fit);
   const Service& service = service_;  // This object may be gone when Admit returns.
   auto go_on = [this, then = std::move(then)](const absl::Status& status) mutable {
     if (!status.ok()) return then(status);

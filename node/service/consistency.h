@@ -75,7 +75,7 @@ class Consistency {
   // verdict on the clock is awaited. A write also waits while the host is waking.
   bool IsMet() const {
     service_.host->Now();  // A reading lets the node find out that its clock has moved.
-    return service_.replica->Admits(given_, level_) && !AwaitsWaking();
+    return service_.replica->Admits(given_, level_) && !AwaitsWaking() && CheckUse().ok();
   }
   // Runs `then` on a reader when it may, or with why not: errors as Replica::Admit.
   void AwaitMet(Then then) const;
@@ -125,6 +125,10 @@ class Consistency {
   absl::Duration Patience() const;
 
  private:
+  absl::Status CheckUse() const {
+    return use_ == Use::kWrite ? service_.replica->CheckDuty(gossip::Duty::kWrite)
+                               : absl::OkStatus();
+  }
   bool AwaitsWaking() const { return use_ == Use::kWrite && service_.host->IsWaking(); }
   // Returns what runs `then` when the node no longer outruns its peers.
   Then Throttled(Then then) const;

@@ -79,7 +79,7 @@ class DisksTest(cluster.TestCase):
     self.assert_named(leader, others, "hangs")
     self.assertIn("\nslipstream_disk_stalled 1\n", ask(leader, "/metrics"))
     self.assertIn("disk hangs", harness.slipctl("status", endpoint=leader.endpoint).error)
-    wait_until(lambda: "the disk hangs" in leader.log(), "it is logged")
+    wait_until(lambda: "the disk of this node hangs" in leader.log(), "it is logged")
     # The libraries go on to another node after this reason.
     get = kv.GetRequest(key=b"k", level=kv.LEVEL_SERIAL)
     self.assertEqual(cluster.outcome_of(leader.kv.Get, get, timeout=cluster.SECONDS_MAX),
@@ -100,6 +100,10 @@ class DisksTest(cluster.TestCase):
     leader, others = self.replace_leader(Disk.fill)
     self.assert_named(leader, others, "is full")
     self.assertIn("\nslipstream_disk_full 1\n", ask(leader, "/metrics"))
+    self.assertIn('\nslipstream_condition{kind="disk_full"} 1\n', ask(leader, "/metrics"))
+    told = {(each.member, each.kind): each for each in others[0].report().conditions.items}
+    self.assertIn("vote", told[leader.name, "disk_full"].bars)
+    self.assertFalse(leader.report().conditions.ready)
     wait_until(lambda: "the disk of this node is full" in leader.log(), "it is logged")
 
   def test_levels_outlast_the_death_of_all_under_a_weak_sync_policy(self):

@@ -86,6 +86,33 @@ TEST_F(MarksTest, AWriteThatHadLostIsToldSo) {
   EXPECT_EQ(superseded_[0].by, winner);
 }
 
+TEST_F(MarksTest, AWriteThatHadLostIsToldSoAlsoIfAHeartbeatOvertakesThePush) {
+  const base::Version loser = Put(0, "k");
+  Put(1, "k");
+  Put(1, "k");
+  cluster_.Isolate(2, true);
+  Replica& writer = cluster_.at(0);
+  absl::optional<size_t> superseded_count;
+  writer.Await({.token = {loser},
+                .level = Level::kQuorum,
+                .timeout = absl::Seconds(5),
+                .first_written = loser.hlc,
+                .done = [&](const absl::Status&, auto told) { superseded_count = told.size(); }});
+  Outbox sent;
+  writer.Tick(cluster_.now(), sent);
+  const auto push = std::find_if(sent.calls.begin(), sent.calls.end(), [](const PeerCall& call) {
+    return call.endpoint == "node1" && std::holds_alternative<PushRecordsRequest>(call.request);
+  });
+  ASSERT_NE(push, sent.calls.end());
+  const auto answer = cluster_.Answer(0, 1, push->request, push->scope);
+  cluster_.Run(absl::Milliseconds(200));
+  EXPECT_EQ(superseded_count, absl::nullopt);
+  Outbox ended;
+  writer.OnReply(push->call_id, answer, {}, cluster_.now(), ended);
+  for (auto& each : ended.answers) each();
+  EXPECT_EQ(superseded_count, 1);
+}
+
 TEST_F(BeforeEpochsTest, MembersThatDisagreeRefuseLevels) {
   cluster_.at(1).SetPeers({"node0", "node1"}, cluster_.now());
   Rest();

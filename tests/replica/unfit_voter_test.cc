@@ -118,6 +118,18 @@ TEST_F(UnfitVoterTest, AHangingDiskRefusesEveryCallSoThatItsClientMovesOn) {
   EXPECT_THAT(admitted, HasReason(gossip::kReasonLevelUnreachable));
 }
 
+TEST_F(UnfitVoterTest, ASerialWriteIsMadeNowhereOnceItsClientHasGone) {
+  struct Gone : storage::Caller {
+    bool is_gone() const override { return true; }
+  } gone;
+  for (const size_t node : {leader_, nodes_[1]}) {
+    Command put = SerialFixture::Put("k", "abandoned");
+    put.caller = &gone;
+    EXPECT_EQ(Show(node, put), gossip::kReasonLevelUnreachable);
+    EXPECT_EQ(Show(node, Get("k")), "absent");
+  }
+}
+
 TEST_F(UnfitVoterTest, AVoterThatHasLostItsDataIsNoStandIn) {
   cluster_.interceptor =
       [](size_t, size_t,

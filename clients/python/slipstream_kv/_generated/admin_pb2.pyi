@@ -33,6 +33,9 @@ MIRROR_SIDE_EDGE: MirrorSide
 MIRROR_SIDE_EDGE_ONLY: MirrorSide
 MIRROR_SIDE_HUB: MirrorSide
 MIRROR_SIDE_UNSPECIFIED: MirrorSide
+URGENCY_REMARK: Urgency
+URGENCY_TASK: Urgency
+URGENCY_UNSPECIFIED: Urgency
 
 class BackupStatus(_message.Message):
     __slots__ = ["last_at_ms", "problem"]
@@ -173,6 +176,30 @@ class CompareMirrorResponse(_message.Message):
     edge: _kv_pb2.RangeDigest
     hub: _kv_pb2.RangeDigest
     def __init__(self, edge: _Optional[_Union[_kv_pb2.RangeDigest, _Mapping]] = ..., hub: _Optional[_Union[_kv_pb2.RangeDigest, _Mapping]] = ...) -> None: ...
+
+class Condition(_message.Message):
+    __slots__ = ["bars", "kind", "member", "since_ms", "text", "urgency"]
+    BARS_FIELD_NUMBER: _ClassVar[int]
+    KIND_FIELD_NUMBER: _ClassVar[int]
+    MEMBER_FIELD_NUMBER: _ClassVar[int]
+    SINCE_MS_FIELD_NUMBER: _ClassVar[int]
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    URGENCY_FIELD_NUMBER: _ClassVar[int]
+    bars: _containers.RepeatedScalarFieldContainer[str]
+    kind: str
+    member: str
+    since_ms: int
+    text: str
+    urgency: Urgency
+    def __init__(self, kind: _Optional[str] = ..., member: _Optional[str] = ..., text: _Optional[str] = ..., since_ms: _Optional[int] = ..., urgency: _Optional[_Union[Urgency, str]] = ..., bars: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class Conditions(_message.Message):
+    __slots__ = ["items", "ready"]
+    ITEMS_FIELD_NUMBER: _ClassVar[int]
+    READY_FIELD_NUMBER: _ClassVar[int]
+    items: _containers.RepeatedCompositeFieldContainer[Condition]
+    ready: bool
+    def __init__(self, ready: bool = ..., items: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ...) -> None: ...
 
 class EdgeReport(_message.Message):
     __slots__ = ["actor", "certificate_expires_at_ms", "certificate_key_id", "clock_ms", "damaged_key_count", "disk_free_bytes", "disk_is_nearly_full", "interval_ms", "mirrors", "node_id", "program_version"]
@@ -723,7 +750,7 @@ class StatusRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class StatusResponse(_message.Message):
-    __slots__ = ["actor", "appended_bytes", "appended_lsn", "authorities", "backup", "bucket_count", "certificate_expires_at_ms", "certificate_issuer", "certificate_problem", "checkpoint_memory_bytes", "clock_error_ms", "clock_ms", "clock_problem", "cluster_name", "cold_key_count", "collection", "compacted_segment_count", "compaction_debt_bytes", "connection_count", "connection_room_count", "copied_bytes", "damaged_key_count", "damaged_keys", "data_directory", "dead_bytes", "disk_bytes", "disk_free_bytes", "durable_lsn", "endpoint", "epoch", "expired_bytes", "expired_key_count", "failed_segment_count", "has_key_index", "hlc", "host_name", "hot_key_count", "io_path", "key_count", "key_count_is_settling", "key_index_bytes", "key_index_memory_bytes", "key_index_share", "keydir_bytes", "log_bytes", "log_writes", "memory_bytes", "memory_forecast", "memory_limit_bytes", "mirrors", "newcomer_count", "node_id", "node_name", "program_version", "push", "raw_value_bytes", "read_many", "recovery", "redis", "repair", "replay_bytes", "replication", "restore", "run_bytes", "run_count", "run_entry_count", "run_memory_bytes", "scrub_damaged_count", "scrub_damaged_key_count", "scrub_pass_count", "scrubbed_bytes", "segment_count", "settling_bucket_count", "stored_value_bytes", "sync_policy", "tls_directory_problem", "tombstone_count", "tree_bytes", "tree_difference_count", "uptime_ms", "value_cache_bytes", "value_cache_hit_count", "value_cache_miss_count"]
+    __slots__ = ["actor", "appended_bytes", "appended_lsn", "authorities", "backup", "bucket_count", "certificate_expires_at_ms", "certificate_issuer", "certificate_problem", "checkpoint_memory_bytes", "clock_error_ms", "clock_ms", "clock_problem", "cluster_name", "cold_key_count", "collection", "compacted_segment_count", "compaction_debt_bytes", "conditions", "connection_count", "connection_room_count", "copied_bytes", "damaged_key_count", "damaged_keys", "data_directory", "dead_bytes", "disk_bytes", "disk_free_bytes", "durable_lsn", "endpoint", "epoch", "expired_bytes", "expired_key_count", "failed_segment_count", "has_key_index", "hlc", "host_name", "hot_key_count", "io_path", "key_count", "key_count_is_settling", "key_index_bytes", "key_index_memory_bytes", "key_index_share", "keydir_bytes", "log_bytes", "log_writes", "memory_bytes", "memory_forecast", "memory_limit_bytes", "mirrors", "newcomer_count", "node_id", "node_name", "program_version", "push", "raw_value_bytes", "read_many", "recovery", "redis", "repair", "replay_bytes", "replication", "restore", "run_bytes", "run_count", "run_entry_count", "run_memory_bytes", "scrub_damaged_count", "scrub_damaged_key_count", "scrub_pass_count", "scrubbed_bytes", "segment_count", "settling_bucket_count", "stored_value_bytes", "sync_policy", "tls_directory_problem", "tombstone_count", "tree_bytes", "tree_difference_count", "uptime_ms", "value_cache_bytes", "value_cache_hit_count", "value_cache_miss_count"]
     ACTOR_FIELD_NUMBER: _ClassVar[int]
     APPENDED_BYTES_FIELD_NUMBER: _ClassVar[int]
     APPENDED_LSN_FIELD_NUMBER: _ClassVar[int]
@@ -742,6 +769,7 @@ class StatusResponse(_message.Message):
     COLLECTION_FIELD_NUMBER: _ClassVar[int]
     COMPACTED_SEGMENT_COUNT_FIELD_NUMBER: _ClassVar[int]
     COMPACTION_DEBT_BYTES_FIELD_NUMBER: _ClassVar[int]
+    CONDITIONS_FIELD_NUMBER: _ClassVar[int]
     CONNECTION_COUNT_FIELD_NUMBER: _ClassVar[int]
     CONNECTION_ROOM_COUNT_FIELD_NUMBER: _ClassVar[int]
     COPIED_BYTES_FIELD_NUMBER: _ClassVar[int]
@@ -825,6 +853,7 @@ class StatusResponse(_message.Message):
     collection: CollectionStatus
     compacted_segment_count: int
     compaction_debt_bytes: int
+    conditions: Conditions
     connection_count: int
     connection_room_count: int
     copied_bytes: int
@@ -890,7 +919,10 @@ class StatusResponse(_message.Message):
     value_cache_bytes: int
     value_cache_hit_count: int
     value_cache_miss_count: int
-    def __init__(self, node_name: _Optional[str] = ..., endpoint: _Optional[str] = ..., node_id: _Optional[int] = ..., actor: _Optional[int] = ..., data_directory: _Optional[str] = ..., sync_policy: _Optional[str] = ..., key_count: _Optional[int] = ..., expired_key_count: _Optional[int] = ..., tombstone_count: _Optional[int] = ..., damaged_key_count: _Optional[int] = ..., segment_count: _Optional[int] = ..., log_bytes: _Optional[int] = ..., keydir_bytes: _Optional[int] = ..., value_cache_bytes: _Optional[int] = ..., value_cache_hit_count: _Optional[int] = ..., value_cache_miss_count: _Optional[int] = ..., tree_bytes: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., hlc: _Optional[int] = ..., appended_lsn: _Optional[int] = ..., durable_lsn: _Optional[int] = ..., recovery: _Optional[_Iterable[str]] = ..., repair: _Optional[_Union[RepairStats, _Mapping]] = ..., push: _Optional[_Union[PushStats, _Mapping]] = ..., program_version: _Optional[str] = ..., io_path: _Optional[str] = ..., raw_value_bytes: _Optional[int] = ..., stored_value_bytes: _Optional[int] = ..., memory_bytes: _Optional[int] = ..., run_memory_bytes: _Optional[int] = ..., checkpoint_memory_bytes: _Optional[int] = ..., memory_limit_bytes: _Optional[int] = ..., hot_key_count: _Optional[int] = ..., cold_key_count: _Optional[int] = ..., run_count: _Optional[int] = ..., run_entry_count: _Optional[int] = ..., run_bytes: _Optional[int] = ..., replay_bytes: _Optional[int] = ..., dead_bytes: _Optional[int] = ..., expired_bytes: _Optional[int] = ..., compaction_debt_bytes: _Optional[int] = ..., compacted_segment_count: _Optional[int] = ..., failed_segment_count: _Optional[int] = ..., appended_bytes: _Optional[int] = ..., copied_bytes: _Optional[int] = ..., scrubbed_bytes: _Optional[int] = ..., scrub_pass_count: _Optional[int] = ..., scrub_damaged_count: _Optional[int] = ..., scrub_damaged_key_count: _Optional[int] = ..., tree_difference_count: _Optional[int] = ..., memory_forecast: _Optional[_Union[MemoryForecast, _Mapping]] = ..., read_many: _Optional[str] = ..., log_writes: _Optional[str] = ..., cluster_name: _Optional[str] = ..., clock_error_ms: _Optional[int] = ..., clock_problem: _Optional[str] = ..., settling_bucket_count: _Optional[int] = ..., bucket_count: _Optional[int] = ..., key_count_is_settling: bool = ..., clock_ms: _Optional[int] = ..., connection_count: _Optional[int] = ..., connection_room_count: _Optional[int] = ..., disk_free_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., has_key_index: bool = ..., key_index_share: _Optional[float] = ..., key_index_bytes: _Optional[int] = ..., key_index_memory_bytes: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., newcomer_count: _Optional[int] = ..., replication: _Optional[_Union[ReplicationStatus, _Mapping]] = ..., certificate_problem: _Optional[str] = ..., tls_directory_problem: _Optional[str] = ..., certificate_issuer: _Optional[str] = ..., authorities: _Optional[_Iterable[str]] = ..., epoch: _Optional[_Union[EpochStatus, _Mapping]] = ..., collection: _Optional[_Union[CollectionStatus, _Mapping]] = ..., backup: _Optional[_Union[BackupStatus, _Mapping]] = ..., restore: _Optional[_Union[RestoreStatus, _Mapping]] = ..., host_name: _Optional[str] = ..., damaged_keys: _Optional[_Iterable[bytes]] = ..., mirrors: _Optional[_Iterable[_Union[MirrorStatus, _Mapping]]] = ..., redis: _Optional[_Union[RedisStatus, _Mapping]] = ...) -> None: ...
+    def __init__(self, node_name: _Optional[str] = ..., endpoint: _Optional[str] = ..., node_id: _Optional[int] = ..., actor: _Optional[int] = ..., data_directory: _Optional[str] = ..., sync_policy: _Optional[str] = ..., key_count: _Optional[int] = ..., expired_key_count: _Optional[int] = ..., tombstone_count: _Optional[int] = ..., damaged_key_count: _Optional[int] = ..., segment_count: _Optional[int] = ..., log_bytes: _Optional[int] = ..., keydir_bytes: _Optional[int] = ..., value_cache_bytes: _Optional[int] = ..., value_cache_hit_count: _Optional[int] = ..., value_cache_miss_count: _Optional[int] = ..., tree_bytes: _Optional[int] = ..., uptime_ms: _Optional[int] = ..., hlc: _Optional[int] = ..., appended_lsn: _Optional[int] = ..., durable_lsn: _Optional[int] = ..., recovery: _Optional[_Iterable[str]] = ..., repair: _Optional[_Union[RepairStats, _Mapping]] = ..., push: _Optional[_Union[PushStats, _Mapping]] = ..., program_version: _Optional[str] = ..., io_path: _Optional[str] = ..., raw_value_bytes: _Optional[int] = ..., stored_value_bytes: _Optional[int] = ..., memory_bytes: _Optional[int] = ..., run_memory_bytes: _Optional[int] = ..., checkpoint_memory_bytes: _Optional[int] = ..., memory_limit_bytes: _Optional[int] = ..., hot_key_count: _Optional[int] = ..., cold_key_count: _Optional[int] = ..., run_count: _Optional[int] = ..., run_entry_count: _Optional[int] = ..., run_bytes: _Optional[int] = ..., replay_bytes: _Optional[int] = ..., dead_bytes: _Optional[int] = ..., expired_bytes: _Optional[int] = ..., compaction_debt_bytes: _Optional[int] = ..., compacted_segment_count: _Optional[int] = ..., failed_segment_count: _Optional[int] = ..., appended_bytes: _Optional[int] = ..., copied_bytes: _Optional[int] = ..., scrubbed_bytes: _Optional[int] = ..., scrub_pass_count: _Optional[int] = ..., scrub_damaged_count: _Optional[int] = ..., scrub_damaged_key_count: _Optional[int] = ..., tree_difference_count: _Optional[int] = ..., memory_forecast: _Optional[_Union[MemoryForecast, _Mapping]] = ..., read_many: _Optional[str] = ..., log_writes: _Optional[str] = ..., cluster_name: _Optional[str] = ..., clock_error_ms: _Optional[int] = ..., clock_problem: _Optional[str] = ..., settling_bucket_count: _Optional[int] = ..., bucket_count: _Optional[int] = ..., key_count_is_settling: bool = ..., clock_ms: _Optional[int] = ..., connection_count: _Optional[int] = ..., connection_room_count: _Optional[int] = ..., disk_free_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., has_key_index: bool = ..., key_index_share: _Optional[float] = ..., key_index_bytes: _Optional[int] = ..., key_index_memory_bytes: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., newcomer_count: _Optional[int] = ..., replication: _Optional[_Union[ReplicationStatus, _Mapping]] = ..., certificate_problem: _Optional[str] = ..., tls_directory_problem: _Optional[str] = ..., certificate_issuer: _Optional[str] = ..., authorities: _Optional[_Iterable[str]] = ..., epoch: _Optional[_Union[EpochStatus, _Mapping]] = ..., collection: _Optional[_Union[CollectionStatus, _Mapping]] = ..., backup: _Optional[_Union[BackupStatus, _Mapping]] = ..., restore: _Optional[_Union[RestoreStatus, _Mapping]] = ..., host_name: _Optional[str] = ..., damaged_keys: _Optional[_Iterable[bytes]] = ..., mirrors: _Optional[_Iterable[_Union[MirrorStatus, _Mapping]]] = ..., redis: _Optional[_Union[RedisStatus, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ...) -> None: ...
+
+class Urgency(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
 
 class MemberRole(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
