@@ -64,8 +64,8 @@ class ClockStanding {
   // Gives the verdict, if the comparisons allow one.
   void Judge(const Jury& jury, absl::Time now);
 
-  // How long calls wait for the verdict on an unproven clock.
-  static constexpr absl::Duration kWaitMax = absl::Seconds(2);
+  // How long calls wait for the verdict on an unproven clock. slipctl gives a call two seconds.
+  static constexpr absl::Duration kWaitMax = absl::Milliseconds(1500);
 
  private:
   bool IsBeyondSkew(absl::Duration distance) const {

@@ -308,7 +308,7 @@ void AddVotes(const NodeAnswers& answers, std::vector<std::string>& tasks) {
   if (answers.roots.vote_problem().empty()) return;
   if (!own.quorum_problem().empty() || !own.vote_problem().empty()) return;
   tasks.push_back(
-      absl::StrCat("Not every member counts for a quorum: ", Escape(answers.roots.vote_problem()),
+      absl::StrCat("The cluster is not ready for a restart: ", Escape(answers.roots.vote_problem()),
                    ". Stop no node before slipctl wait --converged has returned."));
 }
 

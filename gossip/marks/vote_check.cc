@@ -39,7 +39,8 @@ std::string WhyNotOneEpoch(absl::Span<const NamedHeartbeat> members) {
 // none anyway, a restart costs nothing, and may be the cure.
 std::string WhyNoneToSpare(absl::Span<const NamedHeartbeat> members) {
   size_t voter_count = 0;
-  size_t able_count = 0;
+  size_t voting_count = 0;
+  size_t able_count = 0;  // Of those, the ones that can also lead.
   std::string why;
   for (const auto& [name, heartbeat, role] : members) {
     if (role != MemberRole::kVoter) continue;
@@ -47,14 +48,19 @@ std::string WhyNoneToSpare(absl::Span<const NamedHeartbeat> members) {
     Fitness fitness{ConditionsOf(heartbeat.progress)};
     for (Condition& each : fitness.conditions) each.member = name;
     const Condition* obstacle = fitness.Obstacle(Duty::kVote);
-    if (obstacle == nullptr) obstacle = fitness.Obstacle(Duty::kLead);
+    if (obstacle == nullptr) {
+      ++voting_count;
+      obstacle = fitness.Obstacle(Duty::kLead);
+    }
     if (obstacle == nullptr) {
       ++able_count;
     } else {
       why = Describe(*obstacle);
     }
   }
-  if (voter_count < 3 || able_count != voter_count / 2 + 1) return "";
+  const size_t majority = voter_count / 2 + 1;
+  const bool works = voting_count >= majority && able_count > 0;
+  if (voter_count < 3 || able_count > majority || !works) return "";
   return absl::StrCat("the majority can spare no voter while ", why);
 }
 

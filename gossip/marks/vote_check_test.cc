@@ -45,6 +45,13 @@ TEST(VoteCheckTest, SparesNoVoterWhileAnotherCannotVoteOrLead) {
   EXPECT_NE(WhyNotAllCount(members), "");
 }
 
+TEST(VoteCheckTest, KeepsTheOnlyVoterThatCanLeadBesideTwoTroubles) {
+  std::vector<NamedHeartbeat> members = Healthy();
+  members[0].heartbeat.progress.disk = DiskState::kFull;
+  members[1].heartbeat.progress.troubles.has_wrong_clock = true;
+  EXPECT_NE(WhyNotAllCount(members), "");
+}
+
 TEST(VoteCheckTest, LetsAVoterRestartIfNoMajorityWorksAnyway) {
   std::vector<NamedHeartbeat> members = Healthy();
   for (NamedHeartbeat& member : members) member.heartbeat.progress.disk = DiskState::kFull;

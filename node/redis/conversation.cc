@@ -50,6 +50,8 @@ void Conversation::RunTurn() {
     if (!Authenticate() && was_known) client_.has_quit = true;
   }
   turn_ = std::make_unique<Turn>(&parts_, &post_, &context_, &replies_, &has_hung_up_);
+  if (held_up_ != absl::ZeroDuration() && parts_.shared.Now() - held_up_at_ < Host::kLately)
+    turn_->set_held_up(held_up_);
   Continue();
 }
 
@@ -109,6 +111,10 @@ void Conversation::EndTurn() {
   // A load balancer can help only a client that connects again.
   if (turn_->needs_other_node()) client_.has_quit = true;
   group_.reset();
+  if (const absl::Duration age = turn_->age(); age > Host::kStallMin) {
+    held_up_ = age;
+    held_up_at_ = parts_.shared.Now();
+  }
   turn_.reset();
   if (!needs_input_) return;
   context_.questions.clear();

@@ -96,6 +96,9 @@ class Conversation {
   UpdateContext context_;
   std::string replies_;
   std::unique_ptr<Turn> turn_;
+  // The last turn that took so long that the client may have given up, and when it ended.
+  absl::Duration held_up_;
+  absl::Time held_up_at_ = absl::InfinitePast();
   absl::optional<PlainGroup> group_;
   absl::optional<Request> request_;
   size_t queued_count_ = 0;  // Of that request, if it is an EXEC.

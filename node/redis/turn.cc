@@ -189,9 +189,10 @@ void Turn::EndReply(absl::string_view command, const absl::Status& status, size_
 
 // A turn takes no further command after kTurnTimeMax, so its age is about that of its last command.
 bool Turn::is_gone() const {
-  const Shared& shared = parts_.shared;
-  return shared.service->DistrustsHalfClose(shared.Now() - began_at_) && has_hung_up_();
+  return parts_.shared.service->DistrustsHalfClose(std::max(age(), held_up_)) && has_hung_up_();
 }
+
+absl::Duration Turn::age() const { return parts_.shared.Now() - began_at_; }
 
 bool Turn::is_full() const {
   if (ended_.empty()) return false;

@@ -42,6 +42,10 @@ class Turn final : private Client {
        const std::function<bool()>* has_hung_up);
   ~Turn() override;
 
+  absl::Duration age() const;
+  // Its commands may have waited for `time` behind an earlier turn.
+  void set_held_up(absl::Duration time) { held_up_ = time; }
+
   // Why the node takes no commands now, if so. Errors as Standing::Check and CallGate::Enter.
   const absl::Status& admission() const { return admission_; }
   TurnMemory& memory() { return memory_; }
@@ -137,6 +141,7 @@ class Turn final : private Client {
   const std::function<bool()>& has_hung_up_;
   TurnMemory memory_;
   const absl::Time began_at_;
+  absl::Duration held_up_;
   absl::Status admission_;
   absl::optional<Running> running_;
   Spread spread_ = Spread::kNone;

@@ -33,6 +33,12 @@ void AddLag(ReplicaStore& store, const ClusterView& view, absl::Time now,
             std::vector<gossip::Condition>& conditions) {
   if (!store.ledger().votes() && !HasBeenLevelWithAll(view))
     conditions.push_back({ConditionKind::kRecovering});
+  if (const MemberState* ahead = PeerAheadOfFullDisk(store, view)) {
+    const uint64_t count = ahead->summary->key_count -
+                           std::min<uint64_t>(ahead->summary->key_count, store.tree().leaf_count());
+    return conditions.push_back(
+        {ConditionKind::kFarBehind, absl::StrCat(count, " keys from ", ahead->endpoint)});
+  }
   // Otherwise it is the peer that lacks what differs.
   if (!view.heartbeat.is_catching_up && !view.heartbeat.needs_repair) return;
   for (const MemberState& member : view.members) {
@@ -44,6 +50,16 @@ void AddLag(ReplicaStore& store, const ClusterView& view, absl::Time now,
 }
 
 }  // namespace
+
+const MemberState* PeerAheadOfFullDisk(ReplicaStore& store, const ClusterView& view) {
+  if (store.disk().state() != gossip::DiskState::kFull) return nullptr;
+  for (const MemberState& member : view.members) {
+    if (!member.self && member.reachable && member.summary.has_value() &&
+        member.summary->key_count > store.tree().leaf_count())
+      return &member;
+  }
+  return nullptr;
+}
 
 std::vector<gossip::Condition> StoreConditions(ReplicaStore& store) {
   std::vector<gossip::Condition> conditions = ConditionsOf(store.disk().state());

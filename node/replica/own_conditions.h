@@ -18,6 +18,10 @@ namespace slipstream::node {
 inline constexpr uint64_t kBehindKeysMax = 1000;
 inline constexpr absl::Duration kBehindTimeMax = absl::Minutes(1);
 
+// Returns a peer with more keys than this node, if its disk is full; else null. However few they
+// are, it cannot take them.
+const MemberState* PeerAheadOfFullDisk(ReplicaStore& store, const ClusterView& view);
+
 // Returns the state of the disk, its errors, and the values that were dropped early.
 std::vector<gossip::Condition> StoreConditions(ReplicaStore& store);
 

@@ -7,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/digest.h"
@@ -144,15 +145,23 @@ void ReportDisk(const Serving& serving, v1::StatusResponse& message) {
   message.set_disk_bytes(space->disk_bytes);
 }
 
+// Returns `text` as UTF-8. An apostrophe stays as it is, as sentences have them.
+std::string Printable(absl::string_view text) {
+  return absl::StrReplaceAll(absl::Utf8SafeCHexEscape(text), {{"\\'", "'"}});
+}
+
 void AddCondition(const gossip::Condition& condition, const gossip::Fitness& fitness,
                   v1::Conditions& message) {
   using Urgency = gossip::ConditionTraits::Urgency;
   const gossip::ConditionTraits& traits = TraitsOf(condition.kind);
   v1::Condition& added = *message.add_items();
   added.set_kind(std::string(traits.name));
-  added.set_member(absl::Utf8SafeCHexEscape(condition.member));
-  // It may name a path, in which any bytes may stand.
-  added.set_text(absl::Utf8SafeCHexEscape(Describe(condition)));
+  // The detail may name a path, in which any bytes may stand.
+  gossip::Condition printable = condition;
+  printable.member = Printable(condition.member);
+  printable.detail = Printable(condition.detail);
+  added.set_member(printable.member);
+  added.set_text(Describe(printable));
   added.set_since_ms(absl::ToUnixMillis(condition.since));
   if (traits.urgency != Urgency::kNone) {
     added.set_urgency(traits.urgency == Urgency::kTask ? v1::URGENCY_TASK : v1::URGENCY_REMARK);

@@ -59,7 +59,8 @@ class Host {
   virtual absl::Duration TimeAwake() { return absl::InfiniteDuration(); }
   bool IsWaking() { return TimeAwake() < kWakingTime; }
   // For a minute it may still lack what the others took meanwhile, and find old requests.
-  bool HasStalledLately() { return TimeAwake() < absl::Minutes(1); }
+  static constexpr absl::Duration kLately = absl::Minutes(1);
+  bool HasStalledLately() { return TimeAwake() < kLately; }
   // Runs `then`, which must be short, when it is no longer waking.
   virtual void RunWhenAwake(Then then) { then(absl::OkStatus()); }
   // Notes what `connection` has written while the node outruns a peer. Returns whether it is among

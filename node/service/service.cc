@@ -8,6 +8,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "gossip/condition.h"
+#include "node/replica/own_conditions.h"
 #include "storage/engine/write_stream.h"
 #include "storage/quoted_key.h"
 
@@ -33,7 +34,8 @@ absl::Status CheckAllWritable(const Service& service,
 // A node that reaches no member knows of nothing that it lacks.
 Shortfall LagOf(Replica& replica) {
   const std::shared_ptr<const ClusterView> view = replica.view();
-  if (!view->read_sources.peers.empty() || replica.store().floors().is_stale())
+  if (!view->read_sources.peers.empty() || replica.store().floors().is_stale() ||
+      PeerAheadOfFullDisk(replica.store(), *view) != nullptr)
     return Shortfall::kCatchingUp;
   for (const MemberState& member : view->members) {
     if (member.held_back_record_count > 0) return Shortfall::kHeldBack;

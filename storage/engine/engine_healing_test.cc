@@ -140,6 +140,34 @@ TEST_F(HealingTest, ALostSectorCostsItsKeysUntilTheyAreHealedAndThenItsSegmentGo
   ExpectAll();
 }
 
+TEST_F(HealingTest, ADamagedKeyCountsNoMoreOnceItIsCollectable) {
+  Open();
+  Load(MsAfterNoon(absl::Hours(1)));
+  fs_.FlipBit(SegmentPath(2), PlaceIn(2), 0);
+  ScrubAll();
+  ASSERT_EQ(engine_->stats().damaged_key_count, 1);
+  ASSERT_OK(engine_->RaiseFloor(
+      {.hlc = engine_->last_hlc(), .expiry_horizon_ms = MsAfterNoon(absl::Hours(2))}));
+  for (RecheckStep step{.next = base::KeyId{}}; step.next.has_value();) {
+    step = engine_->Recheck(*step.next, Noon() + absl::Hours(2)).value();
+    EXPECT_THAT(step.restored, IsEmpty());
+  }
+  EXPECT_EQ(engine_->stats().damaged_key_count, 0);
+}
+
+TEST_F(HealingTest, AnEndOfTheLogThatCannotBeReadIsDamageAndNoTornWrite) {
+  options_.on_damage = OnDamage::kServeRest;
+  Open();
+  ASSERT_OK(engine_->Write({{.key = "last", .value = ValueOf(1)}}, Atomicity::kEach, Noon()));
+  Sync();
+  const uint64_t place = fs_.Contents(SegmentPath(1)).find(ValueOf(1));
+  fs_.LoseSector(SegmentPath(1), place);
+  Open();
+  EXPECT_FALSE(engine_->recovery_report().tail_cut);
+  ASSERT_EQ(engine_->recovery_report().damaged.size(), 1);
+  EXPECT_TRUE(engine_->recovery_report().damaged[0].is_open_ended);
+}
+
 // The parameter is the segment, and whether its header is hit.
 class StartHealingTest : public HealingTest,
                          public ::testing::WithParamInterface<std::tuple<uint64_t, bool>> {};

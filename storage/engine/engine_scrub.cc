@@ -149,7 +149,7 @@ absl::StatusOr<RecheckStep> EngineImpl::Recheck(base::KeyId first, absl::Time no
     const Entry& entry = located.entry;
     ++visited_count;
     const bool is_lost = entry.value_dropped && !IsExpired(entry.expires_at_ms, now);
-    if (located.damaged && !is_lost && !collector_.Collects(entry)) {
+    if (located.damaged && (!is_lost || collector_.Collects(entry))) {
       damaged.push_back(located);
       bytes += entry.record_bytes;
     }
@@ -160,6 +160,12 @@ absl::StatusOr<RecheckStep> EngineImpl::Recheck(base::KeyId first, absl::Time no
   }
   for (const LocatedEntry& located : damaged) {
     const Entry& entry = located.entry;
+    if (collector_.Collects(entry)) {
+      // Nobody reads its record again, and it may stay in memory until the next checkpoint.
+      KeyDir::Exclusive locked(&keydir_, StripeOf(entry.key_id.shard()));
+      locked.shard(entry.key_id.shard()).table.MarkSound(entry.key_id, located.location);
+      continue;
+    }
     // Whatever fails here leaves the key as it is, and was reported when it entered quarantine.
     const absl::StatusOr<LogBytes> read = log_->Read(located.location, entry.record_bytes);
     CurrentRecord current{.entry = entry};

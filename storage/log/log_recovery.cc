@@ -121,8 +121,9 @@ class Recovery {
     const ScannedSegment& found = found_[index];
     PassGaps(found.segment->number);
     if (Skip(index)) return absl::OkStatus();
+    std::vector<uint64_t> lost;
     SLIP_ASSIGN_OR_RETURN(const absl::string_view bytes,
-                          ReadSegmentBytes(fs_, found.path, found.segment->bytes, buffer_));
+                          ReadSegmentBytes(fs_, found.path, found.segment->bytes, buffer_, &lost));
     SLIP_ASSIGN_OR_RETURN(const SegmentExpectation expectation, Expect(index, bytes));
     found_[index].expectation = expectation;
     DropIfCutOff(expectation.first_lsn);
@@ -153,7 +154,13 @@ class Recovery {
                    found.header->segment_bytes == found.segment->bytes;
     // If a segment has followed, nothing here was left by a crash: FinishTail says what is lost.
     if (is_end && IsCutShort(found, scan)) {
-      NoteCut(found, scan.end_offset);
+      NoteCut(found, scan.end_offset,
+              absl::StrFormat("is cut short at %d of %d bytes", found.segment->bytes,
+                              found.header->segment_bytes));
+    } else if (is_end && found.header.has_value() && IsEndUnreadable(scan, lost)) {
+      NoteCut(found, scan.end_offset,
+              absl::StrFormat("cannot be read from offset %d on", scan.end_offset));
+      tail.goes_on = false;
     } else if (is_end && scan.torn) {
       report.tail_cut = true;
       report.tail_segment_number = found.segment->number;
@@ -429,8 +436,16 @@ class Recovery {
     return scan.torn || scan.end_offset >= bytes;
   }
 
+  // Returns whether the frames end where the device has `lost` a page. What cannot be read is not
+  // known to be torn: it may have been acknowledged.
+  static bool IsEndUnreadable(const SegmentScan& scan, absl::Span<const uint64_t> lost) {
+    return std::any_of(lost.begin(), lost.end(), [&scan](uint64_t page) {
+      return page + kPageBytes > scan.end_offset && (scan.torn || page <= scan.end_offset);
+    });
+  }
+
   // Reports what stood after `end_offset` in the last segment, as one record if nothing is known.
-  void NoteCut(const ScannedSegment& found, uint64_t end_offset) {
+  void NoteCut(const ScannedSegment& found, uint64_t end_offset, absl::string_view cause) {
     run_.NoteUnread();
     std::vector<DamagedRange>& damaged = result_.report.damaged;
     const bool noted = !damaged.empty() && damaged.back().lost_count() != 0 &&
@@ -443,9 +458,7 @@ class Recovery {
                        .first_lsn = next_lsn_,
                        .last_lsn = std::max(next_lsn_, options_.durable_lsn),
                        .is_open_ended = true,
-                       .cause = absl::StrFormat("segment %d is cut short at %d of %d bytes",
-                                                found.segment->number, found.segment->bytes,
-                                                found.header->segment_bytes)});
+                       .cause = absl::StrCat("segment ", found.segment->number, " ", cause)});
     next_lsn_ = damaged.back().last_lsn + 1;
   }
 

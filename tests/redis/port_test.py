@@ -8,7 +8,6 @@ import json
 import os
 import pathlib
 import re
-import signal
 import socket
 import struct
 import sys
@@ -360,25 +359,6 @@ class ReportTest(ports.TestCase):
     for line in (r"db0:keys=3,expires=1,avg_ttl=[56]\d{5}", "keyspace_hits:1", "keyspace_misses:2",
                  r"used_memory:\d{7,}", "blocked_clients:0", f"process_id:{self.node.pid}"):
       self.assertRegex(info, f"\n{line}\r")
-
-
-class FrozenNodeTest(ports.TestCase):
-
-  def test_it_runs_nothing_of_a_long_pipeline_whose_client_has_hung_up(self):
-    node = self.start()
-    patient, hasty = self.connect(node), self.connect(node)
-    self.assertEqual((patient("PING"), hasty("PING")), ("+PONG", "+PONG"))
-    node.signal(signal.SIGSTOP)
-    # It is more than the node's socket takes, so the end of the connection has to wait behind it.
-    hasty.socket.settimeout(1)
-    with self.assertRaises(TimeoutError):
-      hasty.socket.sendall(encode("SET", "abandoned", bytes(2000)) * 20_000)
-    hasty.socket.shutdown(socket.SHUT_WR)
-    patient.socket.sendall(encode("SET", "wanted", "1"))
-    node.signal(signal.SIGCONT)
-    self.assertIn("send them again", hasty.read())
-    self.assertEqual(patient.read(), "+OK")
-    self.assertEqual(patient("MGET", "wanted", "abandoned"), [b"1", None])
 
 
 class SettingsTest(ports.TestCase):

@@ -7,6 +7,7 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -15,7 +16,7 @@ from pathlib import Path
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import ports  # noqa: E402
 import network  # noqa: E402
-from ports import cluster, harness, wait_until_none  # noqa: E402
+from ports import cluster, encode, harness, wait_until_none  # noqa: E402
 from relay import Relay  # noqa: E402
 
 FLAGS = (*cluster.FLAGS, "--redis-listen=127.0.0.1:0", ports.RULES, ports.LOOPS,
@@ -100,6 +101,22 @@ class StandbyTest(ports.TestCase):
     standby.pipeline(*(("set", number, os.urandom(10_000)) for number in range(200)))
     nodes[1].signal(signal.SIGCONT)
     self.assertEqual(self.connect_when_ready(nodes[1])("dbsize"), 200)
+
+  def test_a_frozen_node_runs_nothing_of_a_long_pipeline_whose_client_has_hung_up(self):
+    node, _ = self.start_voters(2)
+    patient, hasty = self.connect_when_ready(node), self.connect_when_ready(node)
+    node.signal(signal.SIGSTOP)
+    # It is more than the node's socket takes, so the end of the connection has to wait behind it.
+    hasty.socket.settimeout(1)
+    with self.assertRaises(TimeoutError):
+      hasty.socket.sendall(encode("SET", "abandoned", bytes(2000)) * 20_000)
+    hasty.socket.shutdown(socket.SHUT_WR)
+    patient.socket.sendall(encode("SET", "wanted", "1"))
+    node.signal(signal.SIGCONT)
+    hasty.socket.settimeout(ports.SECONDS_MAX)
+    self.assertIn("send the request again", hasty.read())
+    self.assertEqual(patient.read(), "+OK")
+    self.assertEqual(patient("MGET", "wanted", "abandoned"), [b"1", None])
 
   def test_deleting_nothing_leaves_a_marker_if_a_non_voter_may_have_the_session(self):
     voter = self.start(*cluster.FLAGS, name="n1")

@@ -156,7 +156,8 @@ class ClusterTest(TestCase):
     status = self.stubs["Status"](admin.StatusRequest(), timeout=SECONDS_MAX)
     self.assertLessEqual({field.name for field, _ in status.ListFields()},
                          {"node_name", "program_version", "epoch", "replication", "backup",
-                          "disk_bytes", "disk_free_bytes"})
+                          "disk_bytes", "disk_free_bytes", "conditions"})
+    self.assertEqual([field.name for field, _ in status.conditions.ListFields()], ["ready"])
     self.assertRegex(self.shop("status").text, r"phase +ready")
     self.assertEqual(self.shop("status", "-o", "json").json["phase"], "ready")
 

@@ -112,6 +112,8 @@ class IncompleteTest(TestCase):
 
   def test_a_start_reads_the_record_again(self):
     node = self.noticed()
+    # Before that, a start meets the damage in the log, and a node alone asks its operator.
+    wait_until(pathlib.Path(node.directory, "index").exists, "a checkpoint has passed the damage")
     self.assertEqual(node.stop(), 0)
     self.expect(CORRUPT, node.start(), "count", "p/")
     self.assertEqual(node.stop(), 0)

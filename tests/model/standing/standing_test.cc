@@ -88,7 +88,7 @@ class World {
         !is_wrong)
       return "a step of a trusted clock goes unpunished";
     if (clock_.trust() == Trust::kUnproven && clock_.is_awaited() == (now_ > doubted_at_))
-      return "calls do not wait for exactly two seconds";
+      return "calls do not wait exactly as long as they should";
     return HealedCopy().HasRightVerdict() ? "" : "a majority does not settle it";
   }
 
@@ -143,7 +143,7 @@ class World {
       case Event::kFirstShowsVersion:
         return ShowVersion();
       case Event::kTimePasses:
-        now_ += absl::Seconds(2);
+        now_ += absl::Milliseconds(1500);
         return;
     }
   }
@@ -201,8 +201,11 @@ class World {
     return cluster_.is_voter && 2 * count > cluster_.voter_count + 1;
   }
 
-  // Between a right clock and a far one, this node's is the median, and nobody can tell.
-  bool HasVerdict() const { return cluster_.peer_error_hours[1] == 0 || error_hours_ <= 0; }
+  // Beside a wrong peer, this node's clock may be the median, and then nobody can tell.
+  bool HasVerdict() const {
+    return cluster_.peer_error_hours[1] == 0 || error_hours_ < 0 ||
+           (error_hours_ == 0 && cluster_.voter_count == 2);
+  }
   bool HasRightVerdict() const {
     return !HasVerdict() || clock_.trust() == (error_hours_ == 0 ? Trust::kTrusted : Trust::kWrong);
   }
@@ -249,6 +252,10 @@ TEST(ClockStandingModelTest, HoldsAmongFiveVotersOfWhichTwoAreAway) {
 
 TEST(ClockStandingModelTest, HoldsBesideAVoterWhoseClockIsWrong) {
   ExpectPromisesKept({.peer_error_hours = {0, 9}});
+}
+
+TEST(ClockStandingModelTest, HoldsAmongFiveVotersOfWhichAnotherHasTheSameWrongTime) {
+  ExpectPromisesKept({.voter_count = 4, .peer_error_hours = {0, 1}});
 }
 
 TEST(ClockStandingModelTest, HoldsForANonVoter) { ExpectPromisesKept({.is_voter = false}); }
