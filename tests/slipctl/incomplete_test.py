@@ -112,8 +112,9 @@ class IncompleteTest(TestCase):
 
   def test_a_start_reads_the_record_again(self):
     node = self.noticed()
-    # Before that, a start meets the damage in the log, and a node alone asks its operator.
-    wait_until(pathlib.Path(node.directory, "index").exists, "a checkpoint has passed the damage")
+    # Before that, a start meets the damage in the last segment, and a lone node asks its operator.
+    second = pathlib.Path(node.directory, "0000000000000002.log")
+    wait_until(lambda: second.exists() and b"q/b" in second.read_bytes(), "the rest has moved on")
     self.assertEqual(node.stop(), 0)
     self.expect(CORRUPT, node.start(), "count", "p/")
     self.assertEqual(node.stop(), 0)
