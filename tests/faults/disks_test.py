@@ -3,6 +3,8 @@
 
 import contextlib
 import http.client
+import re
+import socket
 import time
 
 import cluster
@@ -105,6 +107,41 @@ class DisksTest(cluster.TestCase):
     self.assertIn("vote", told[leader.name, "disk_full"].bars)
     self.assertFalse(leader.report().conditions.ready)
     wait_until(lambda: "the disk of this node is full" in leader.log(), "it is logged")
+
+  def test_a_full_node_leaves_a_count_to_those_that_have_all_keys(self):
+    nodes = self.start("--compression=none")
+    nodes[0].disk.fill()
+    count = 1
+
+    def is_behind():
+      nonlocal count
+      nodes[1].put(b"large%d" % count, bytes(500_000), level=kv.LEVEL_QUORUM)
+      count += 1
+      return "far_behind" in [each.kind for each in nodes[0].report().conditions.items]
+
+    wait_until(is_behind, "the full node knows that it lacks keys")
+    counted = harness.slipctl("count", endpoint=",".join(node.endpoint for node in nodes))
+    self.assertEqual((counted.code, counted.text), (0, f"{count}\n"))
+
+  def test_no_redis_write_is_made_behind_one_that_hung_until_its_client_had_gone(self):
+    node, *_ = self.start("--redis-listen=127.0.0.1:0", "--redis-keys=*=local")
+    host, port = re.findall(r"event=redis_listening .* endpoint=(\S+):(\d+)", node.log())[-1]
+
+    def connect():
+      client = self.enterContext(socket.create_connection((host, int(port)), cluster.SECONDS_MAX))
+      client.sendall(b"SET ready 1\r\n")
+      return client if client.recv(1000) == b"+OK\r\n" else None
+
+    client = harness.wait_until(connect, cluster.SECONDS_MAX, "the Redis port is ready")
+    node.disk.hang()
+    client.sendall(b"SET first 1\r\n")
+    time.sleep(2)  # This is the length of the accident.
+    client.sendall(b"SET abandoned 1\r\n")
+    client.shutdown(socket.SHUT_WR)
+    node.disk.resume()
+    with client.makefile("rb") as replies:
+      self.assertIn(b"has hung up", replies.read())
+    self.assertEqual(harness.slipctl("get", "redis/0/abandoned", endpoint=node.endpoint).text, "")
 
   def test_levels_outlast_the_death_of_all_under_a_weak_sync_policy(self):
     nodes = self.start("--sync=interval:60s")
