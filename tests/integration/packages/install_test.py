@@ -214,7 +214,8 @@ class ArchiveTest(Story, unittest.TestCase):
     edge = self.install("shop1")
     self.restart = start
     self.join(edge, settings + 'hub-heartbeat = "1s"\n')
-    self.slipctl("cert renew --publish --ca-dir ca")
+    # A certificate ends on a whole second, and only one that ends later is a renewal.
+    self.slipctl("cert renew --publish --ca-dir ca --valid-for 366d")
     edge.await_success("cmp /etc/slipstream/hub/hub.crt /var/lib/slipstream/hub.crt")
     self.assertIn("not permitted", edge.attempt(
         "setpriv --reuid=slipstream --regid=slipstream --clear-groups "
