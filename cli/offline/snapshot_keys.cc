@@ -28,7 +28,7 @@ namespace {
 absl::Status Verify(const std::string& directory, storage::WhatIsWanted wanted,
                     storage::OnSnapshotRecord use) {
   storage::PosixFileSystem disk;
-  SLIP_ASSIGN_OR_RETURN(const node::SnapshotInfo info, node::ReadSnapshotInfo(&disk, directory));
+  SLIP_ASSIGN_OR_RETURN(node::SnapshotInfo info, node::ReadSnapshotInfo(&disk, directory));
   SLIP_RETURN_IF_ERROR(node::VerifySnapshotMarks(&disk, directory));
   ExternalSorter changes;
   node::MerkleEntryHasher hasher;

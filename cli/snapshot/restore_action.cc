@@ -86,15 +86,16 @@ absl::StatusOr<ExitCode> RestoreAction::Run(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(path_));
   SLIP_ASSIGN_OR_RETURN(const std::string directory, AbsolutePath(data_directory_));
   storage::PosixFileSystem disk;
-  const absl::StatusOr<node::SnapshotInfo> info = ReadInfo(&disk, path, session.error);
+  absl::StatusOr<node::SnapshotInfo> info = ReadInfo(&disk, path, session.error);
   if (!info.ok()) return OfThisMachine(info.status());
-  WarnIfIncomplete(*info, session.error);
   node::MerkleEntryHasher hasher;
   absl::BitGen seeds;
   base::Random rng(absl::Uniform<uint64_t>(seeds));
   const absl::StatusOr<storage::RestoredSnapshot> restored =
       storage::RestoreSnapshot(&disk, path, directory, &rng, absl::Now(), hasher);
   if (!restored.ok()) return OfThisMachine(restored.status());
+  info->file = restored->file;
+  WarnIfIncomplete(*info, session.error);
   AddNodeFiles(&disk, path, *restored, directory, session.error);
   ShowRestored(*info, directory, restored->node_id, session);
   return ExitCode::kOk;

@@ -40,7 +40,7 @@ class LossCountingHasher final : public storage::EntryHasher {
 absl::StatusOr<node::SnapshotInfo> Verify(const std::string& path, storage::EntryHasher& hasher) {
   storage::PosixFileSystem disk;
   SLIP_ASSIGN_OR_RETURN(node::SnapshotInfo info, node::ReadSnapshotInfo(&disk, path));
-  SLIP_RETURN_IF_ERROR(storage::VerifySnapshot(&disk, path, {}, hasher).status());
+  SLIP_ASSIGN_OR_RETURN(info.file, storage::VerifySnapshot(&disk, path, {}, hasher));
   SLIP_RETURN_IF_ERROR(node::VerifySnapshotMarks(&disk, path));
   return info;
 }

@@ -86,6 +86,19 @@ TEST_F(SnapshotDamageTest, ASaveTellsOfDamageThatItFindsAndTheNextLacksOneKey) {
   ExpectSnapshotOfAll(1);
 }
 
+TEST_F(SnapshotDamageTest, RecordsThatWereUnreadableOnlyDuringTheSaveCount) {
+  Fill();
+  Rot();
+  ASSERT_OK_AND_ASSIGN(const SavedSnapshot saved, Save());
+  ASSERT_LT(saved.file.header.key_count, kFillCount + 2);
+  // The snapshot shares the sealed segment with the node.
+  fs_.FlipBit(SegmentPath(1), fs_.Contents(SegmentPath(1)).find("Sotten"), 0);
+  ASSERT_OK_AND_ASSIGN(const SnapshotFile file, VerifySnapshot(&fs_, saved.path, {}, hasher_));
+  EXPECT_EQ(file.header.key_count, kFillCount + 2);
+  EXPECT_EQ(file.header.lost_record_count, 0u);
+  EXPECT_EQ(file.header.root, testing::RootOfEntries(testing::AllEntries(*engine_)));
+}
+
 TEST_F(SnapshotDamageTest, ADamagedManifestCostsNothing) {
   for (int i = 0; i < 4; ++i) Fill();
   Settle();

@@ -439,16 +439,24 @@ absl::StatusOr<SnapshotFile> CheckSnapshotFiles(FileSystem* fs, absl::string_vie
   return file;
 }
 
-absl::Status CheckSnapshotContent(absl::string_view directory, const SnapshotFile& file,
+absl::Status CheckSnapshotContent(absl::string_view directory, SnapshotFile& file,
                                   const SnapshotContent& content) {
-  const SnapshotHeader& header = file.header;
+  SnapshotHeader& header = file.header;
   // Damage explains all other differences.
-  if (content.damaged_count != header.damaged_count ||
-      content.lost_record_count != header.lost_record_count) {
-    const uint64_t known = std::min(content.lost_record_count, header.lost_record_count);
+  if (std::pair(content.lost_record_count, content.damaged_count) >
+      std::pair(header.lost_record_count, header.damaged_count)) {
     return Damaged(absl::StrFormat("%s: the log is damaged, which costs %d records: %s", directory,
-                                   content.lost_record_count - known, content.damage));
+                                   content.lost_record_count - header.lost_record_count,
+                                   content.damage));
   }
+  // The device gives what it refused at the save. Each record has passed its own checks.
+  if (content.lost_record_count < header.lost_record_count) {
+    header.root = content.root;
+    header.key_count = content.key_count;
+    header.tombstone_count = content.tombstone_count;
+  }
+  header.damaged_count = content.damaged_count;
+  header.lost_record_count = content.lost_record_count;
   if (content.root != header.root) {
     return Damaged(absl::StrCat(directory, ": the root of what it holds is ",
                                 base::ToHex(content.root), ", its file says ",

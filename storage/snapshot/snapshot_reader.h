@@ -132,8 +132,9 @@ absl::StatusOr<SnapshotFile> VerifySnapshot(FileSystem* fs, absl::string_view di
 absl::StatusOr<SnapshotFile> CheckSnapshotFiles(FileSystem* fs, absl::string_view directory);
 
 // The second half: whether `content` is what `file`, both of the snapshot in `directory`, says.
-// DATA_LOSS (SNAPSHOT_DAMAGED).
-absl::Status CheckSnapshotContent(absl::string_view directory, const SnapshotFile& file,
+// DATA_LOSS (SNAPSHOT_DAMAGED). If records that were unreadable at the save can be read now, `file`
+// gets the root and the counts with them.
+absl::Status CheckSnapshotContent(absl::string_view directory, SnapshotFile& file,
                                   const SnapshotContent& content);
 
 }  // namespace slipstream::storage

@@ -77,7 +77,8 @@ TEST_F(SnapshotReaderTest, SortedReadingFindsTheSameRootAndRecords) {
     MemorySorter sorter;
     ASSERT_OK_AND_ASSIGN(const SnapshotContent content,
                          ReadSnapshotSorted(&fs, saved.path, sorter, hasher, WantedOf, note));
-    EXPECT_OK(CheckSnapshotContent(saved.path, saved.file, content));
+    SnapshotFile file = saved.file;
+    EXPECT_OK(CheckSnapshotContent(saved.path, file, content));
     EXPECT_EQ(found, expected);
 
     sorter.added = absl::UnknownError("no room");
