@@ -19,7 +19,7 @@ constexpr bool IsNearlyFull(uint64_t free_bytes, uint64_t disk_bytes) {
 
 struct Troubles {
   bool has_damaged_keys = false;
-  bool has_disk_errors = false;  // Its background work meets errors of the device.
+  bool has_disk_errors = false;  // Its device fails reads or background work.
   bool is_disk_nearly_full = false;
   bool has_future_versions = false;  // It takes no writes until its clock has reached them.
   bool has_wrong_clock = false;      // Version 0.5.0 does not tell this.

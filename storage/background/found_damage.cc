@@ -49,6 +49,16 @@ std::set<uint64_t> FoundDamage::TakeSegments() {
   return std::exchange(segment_numbers_, {});
 }
 
+void FoundDamage::NoteUnread(const base::KeyId& key_id) {
+  absl::MutexLock lock(&mutex_);
+  unread_ = key_id;
+}
+
+absl::optional<base::KeyId> FoundDamage::TakeUnread() {
+  absl::MutexLock lock(&mutex_);
+  return std::exchange(unread_, absl::nullopt);
+}
+
 // Returns whether `place` was not known.
 bool FoundDamage::Learn(const Location& place) {
   if (known_.size() >= kPlacesMax) known_.clear();

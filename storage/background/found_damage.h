@@ -11,6 +11,7 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/types/optional.h"
 #include "base/key_id.h"
 #include "storage/location.h"
 #include "storage/recovery_report.h"
@@ -42,6 +43,10 @@ class FoundDamage {
   // Returns the segments in which damage was found since the last call: evacuator.h.
   std::set<uint64_t> TakeSegments() ABSL_LOCKS_EXCLUDED(mutex_);
 
+  // Notes the key of a read that the device has failed, or hands that over. Only the last is kept.
+  void NoteUnread(const base::KeyId& key_id) ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::optional<base::KeyId> TakeUnread() ABSL_LOCKS_EXCLUDED(mutex_);
+
  private:
   bool Learn(const Location& place) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
@@ -49,6 +54,7 @@ class FoundDamage {
   std::set<Location> known_ ABSL_GUARDED_BY(mutex_);
   std::vector<ScrubFinding> findings_ ABSL_GUARDED_BY(mutex_);
   std::set<uint64_t> segment_numbers_ ABSL_GUARDED_BY(mutex_);
+  absl::optional<base::KeyId> unread_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace slipstream::storage

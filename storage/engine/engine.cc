@@ -172,6 +172,7 @@ absl::StatusOr<CurrentRecord> EngineImpl::ReadCurrent(const base::KeyId& key_id,
     // A lost sector, or a file that ends too early, is damage; a device that fails is not.
     const bool is_damage =
         absl::IsDataLoss(status) || absl::IsOutOfRange(status) || absl::IsNotFound(status);
+    if (absl::IsUnavailable(status)) found_damage_.NoteUnread(key_id);
     if (!status.ok() && !is_damage) return status;
     if (status.ok()) {
       current.bytes = *std::move(bytes);

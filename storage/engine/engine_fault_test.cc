@@ -228,6 +228,21 @@ TEST_F(EngineFaultTest, ReadErrorIsNotTakenForDamage) {
   EXPECT_OK(engine_->Get("a", Noon()));
 }
 
+TEST_F(EngineFaultTest, MaintenanceReportsAFailedReadUntilThatSucceeds) {
+  Open();
+  ASSERT_OK(Put("a", "1"));
+  ASSERT_OK(Sync());
+  while (engine_->Maintain().value()) {
+  }
+  fs_.InjectFault({.operation = Operation::kRead, .lasting = true});
+  ASSERT_OK(engine_->Maintain());
+  ASSERT_THAT(engine_->Get("a", Noon()), StatusIs(absl::StatusCode::kUnavailable));
+  for (int i = 0; i < 2; ++i)
+    EXPECT_THAT(engine_->Maintain(), StatusIs(absl::StatusCode::kUnavailable));
+  fs_.ClearFaults();
+  EXPECT_OK(engine_->Maintain());
+}
+
 TEST_F(EngineFaultTest, OpenReportsAReadErrorAndSucceedsWhenItIsOver) {
   Open();
   ASSERT_OK(Put("a", "1"));

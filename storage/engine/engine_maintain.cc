@@ -53,7 +53,13 @@ absl::Status ChargeUnlessStepIsOwed(const RecordBatch& batch, WritersHelp& help)
 }  // namespace
 
 absl::StatusOr<bool> EngineImpl::Maintain() {
-  const absl::StatusOr<bool> more = MaintainSome();
+  absl::StatusOr<bool> more = MaintainSome();
+  // A read that the device has failed is this call's error until it succeeds.
+  if (!more.value_or(true)) {
+    const absl::optional<base::KeyId> unread = found_damage_.TakeUnread();
+    const absl::Status read = unread ? ReadCurrent(*unread, absl::nullopt).status() : more.status();
+    if (absl::IsUnavailable(read)) more = read;
+  }
   // What is open to be read again must not keep the work off that is to be done.
   if (IsShortOfDescriptors(more.status())) log_->GiveUpDescriptors();
   // After an error the owner calls less often.
