@@ -12,6 +12,7 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client/client.h"
+#include "cli/client/completeness.h"
 #include "cli/client/outcome.h"
 #include "cli/mirror/mirror_warnings.h"
 #include "cli/range_flags.h"
@@ -53,6 +54,33 @@ absl::Status AwaitEmpty(Client& client) {
     status = base::WithReason(status, gossip::kReasonOutcomeUnknown);
   return WithMessage(status, absl::StrCat("the range is empty on ", client.endpoint(), ", but ",
                                           status.message()));
+}
+
+// The keys that a node has of some ranges.
+struct Counted {
+  uint64_t count = 0;
+  std::vector<std::string> parts;  // In words, for each range that has some.
+};
+
+// Counts at the first endpoint that is not behind. If all are, `completeness` knows.
+absl::StatusOr<Counted> CountAll(const std::vector<v1::KeyRange>& ranges, Client& client,
+                                 Completeness& completeness, const Session& session) {
+  while (true) {
+    Counted counted;
+    absl::Status status;
+    for (const v1::KeyRange& range : ranges) {
+      SLIP_ASSIGN_OR_RETURN(const v1::CountResponse response, Count(range, client, session));
+      // Damaged keys are deleted too.
+      if (!response.incomplete().keys_missing())
+        status = completeness.Admit(client.endpoint(), response.incomplete());
+      if (!status.ok()) break;
+      counted.count += response.count();
+      if (response.count() > 0) counted.parts.push_back(DescribeKeys(response.count(), range));
+    }
+    if (status.ok()) return counted;
+    if (!completeness.Retries(client.endpoint(), status, [&] { return client.MoveOn(); }))
+      return status;
+  }
 }
 
 // Deletes the keys of `ranges`, about `count`; returns how many they were.
@@ -110,13 +138,14 @@ absl::StatusOr<ExitCode> DeleteRange(const DeleteScope& scope, const Consistency
   }
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout, consistency));
-  uint64_t count = 0;
-  std::vector<std::string> parts;
-  for (const v1::KeyRange& range : ranges) {
-    SLIP_ASSIGN_OR_RETURN(const v1::CountResponse counted, Count(range, *client, session));
-    count += counted.count();
-    if (counted.count() > 0) parts.push_back(DescribeKeys(counted.count(), range));
+  Completeness completeness;
+  SLIP_ASSIGN_OR_RETURN(Counted counted, CountAll(ranges, *client, completeness, session));
+  // Without a level, the node's own holds. The wait also brings the keys that the node lacks.
+  if (counted.count == 0 && consistency.level() != v1::LEVEL_ONE) {
+    SLIP_RETURN_IF_ERROR(AwaitEmpty(*client));
+    SLIP_ASSIGN_OR_RETURN(counted, CountAll(ranges, *client, completeness, session));
   }
+  const auto& [count, parts] = counted;
   if (scope.covers_sessions) {
     // A session that is saved meanwhile may lose its deadline, and must not outlast that.
     ranges.push_back(scope.range);
@@ -137,9 +166,8 @@ absl::StatusOr<ExitCode> DeleteRange(const DeleteScope& scope, const Consistency
       return absl::CancelledError("nothing was deleted");
     }
     SLIP_ASSIGN_OR_RETURN(deleted_count, DeleteCounted(ranges, count, *client, session));
-  } else if (consistency.level() != v1::LEVEL_ONE) {  // Without one, the node's own holds.
-    SLIP_RETURN_IF_ERROR(AwaitEmpty(*client));
   }
+  SLIP_RETURN_IF_ERROR(completeness.Conclude(node::IfBehind::kAllow, session.error));
   Report(deleted_count, session);
   return ExitCode::kOk;
 }

@@ -215,7 +215,7 @@ TEST_F(ServerLevelTest, ARangeThatIsEmptyOnOneNodeHasReachedNoLevel) {
   ASSERT_OK(DeleteRange(0, range + "level: LEVEL_ONE"));
   EXPECT_OK(DeleteRange(0, range + "level: LEVEL_ONE"));
   EXPECT_THAT(DeleteRange(0, range + "level: LEVEL_ALL", kShort),
-              HasReason(gossip::kReasonOutcomeUnknown));
+              HasReason(gossip::kReasonLevelUnreachable));
   SetAllLinks(Link::kUp);
   // No exchange of roots comes, so a token makes the peers fetch what they have missed.
   const std::string token = "token: '" + Call(0, &Kv::Count, "").value().token() + "'";

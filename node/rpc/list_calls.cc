@@ -74,10 +74,13 @@ class DeleteRangeStream final
     return absl::OkStatus();
   }
 
+  void WhenReady(Then then) override { deletion_->WhenReady(std::move(then)); }
+
   absl::StatusOr<CallStep> Make(size_t visited_max, v1::DeleteRangeResponse& response) override {
     if (!std::exchange(has_begun_, true)) call().LogAction();
     SLIP_ASSIGN_OR_RETURN(const CallStep step, deletion_->Next(visited_max));
     response.set_deleted_count(deletion_->deleted_count());
+    TellShortfall(deletion_->shortfall(), response);
     return step;
   }
 

@@ -46,8 +46,7 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
     if (status.ok()) status = Prepare(request);
     if (status.ok()) status = consistency_.Read(request, UseOf(call_.method()));
     if (!status.ok()) return FinishWith(status);
-    consistency_.WhenMet(
-        [this](const absl::Status& met) { met.ok() ? MakeNext() : FinishWith(met); });
+    WhenReady([this](const absl::Status& met) { met.ok() ? MakeNext() : FinishWith(met); });
   }
 
   void OnWriteDone(bool ok) final {
@@ -75,6 +74,8 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
  protected:
   // Checks the request, which is gone afterwards.
   virtual absl::Status Prepare(const Request& request) = 0;
+  // Runs `then` when the first response may be made.
+  virtual void WhenReady(Then then) { consistency_.WhenMet(std::move(then)); }
   // Fills the next response, which is empty; looks at `visited_max` entries at most, about.
   virtual absl::StatusOr<CallStep> Make(size_t visited_max, Response& response) = 0;
   // What the stream keeps in memory between two responses.

@@ -160,7 +160,7 @@ class ClientCall : public CallHost, public node::Client {
   void DeleteRange() {
     deletion_.emplace(
         node::RangeDelete::Open(&consistency_, {.prefix = request_.deleted_prefix}).value());
-    consistency_.WhenMet([self = Shared()](const absl::Status& met) {
+    deletion_->WhenReady([self = Shared()](const absl::Status& met) {
       met.ok() ? self->ListAfter("", "") : self->End(met);
     });
   }

@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "base/status_macros.h"
 #include "node/replica/replica.h"
+#include "node/service/caught_up.h"
 #include "node/store/replica_scan.h"
 
 namespace slipstream::node {
@@ -30,7 +31,14 @@ RangeDelete::RangeDelete(Consistency* consistency, storage::ListRange range)
     list_.emplace(&service_, ListOptions{.range = range_, .detail = ListDetail::kKeys});
 }
 
+void RangeDelete::WhenReady(Then then) {
+  // Deletes are the way out of a full disk, so they must not wait for room.
+  const bool is_full = service_.replica->store().disk().state() == gossip::DiskState::kFull;
+  is_full ? consistency_.WhenMet(std::move(then)) : WhenCaughtUp(consistency_, std::move(then));
+}
+
 absl::StatusOr<CallStep> RangeDelete::Next(size_t visited_max) {
+  shortfall_ = std::max(shortfall_, service_.Read().lag());
   ListBounds bounds;
   bounds.items_max = std::min<size_t>(bounds.items_max, service_.limits().batch_operations_max);
   bounds.bytes_max = std::min<size_t>(bounds.bytes_max, service_.limits().batch_bytes_max);

@@ -21,15 +21,21 @@ namespace slipstream::node {
 // Not thread-safe.
 class RangeDelete {
  public:
-  // `consistency` must outlive this object, and be met before the first step. Errors as
-  // DeletedRangeOf, Grants::CheckRange and Service::CheckWritable.
+  // `consistency` must outlive this object. Errors as DeletedRangeOf,
+  // Grants::CheckRange and Service::CheckWritable.
   static absl::StatusOr<RangeDelete> Open(Consistency* consistency, const RangeRequest& request);
+
+  // Runs `then` when the first step may be taken. Above ONE the node then has the keys that were
+  // acknowledged at QUORUM, unless its disk is too full for them. Errors as WhenCaughtUp.
+  void WhenReady(Then then);
 
   // Deletes the next keys, and looks at some `visited_max` entries at most. Waits for the disk.
   // Errors as Replica::CheckLevel and Write.
   absl::StatusOr<CallStep> Next(size_t visited_max);
 
   uint64_t deleted_count() const { return deleted_count_; }
+  // Why the node may have lacked keys of the range.
+  Shortfall shortfall() const { return shortfall_; }
   // What it keeps between two steps.
   size_t memory_bytes() const { return list_.has_value() ? list_->memory_bytes() : 0; }
 
@@ -49,6 +55,7 @@ class RangeDelete {
   ScanCursor scan_;
   absl::optional<RangeDamage> damage_;  // Set once the list has ended.
   uint64_t deleted_count_ = 0;
+  Shortfall shortfall_ = Shortfall::kNone;
 };
 
 }  // namespace slipstream::node

@@ -71,14 +71,16 @@ class DeleteRangeRequest(_message.Message):
     def __init__(self, range: _Optional[_Union[KeyRange, _Mapping]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
 
 class DeleteRangeResponse(_message.Message):
-    __slots__ = ["deleted_count", "level", "token"]
+    __slots__ = ["deleted_count", "incomplete", "level", "token"]
     DELETED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    INCOMPLETE_FIELD_NUMBER: _ClassVar[int]
     LEVEL_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
     deleted_count: int
+    incomplete: Incomplete
     level: Level
     token: str
-    def __init__(self, deleted_count: _Optional[int] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, deleted_count: _Optional[int] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., incomplete: _Optional[_Union[Incomplete, _Mapping]] = ...) -> None: ...
 
 class DeleteRequest(_message.Message):
     __slots__ = ["key", "level", "token"]
