@@ -20,6 +20,7 @@ absl::optional<absl::Duration> ClockStanding::AheadOf(const std::string& endpoin
 void ClockStanding::OnStep(absl::Duration step) {
   const bool is_wrong = trust() == Trust::kWrong;
   if (!is_wrong && !IsBeyondSkew(step)) return;
+  challengers_.clear();
   // Without a majority, nobody could ever clear a clock that was just set right.
   if (is_sole_judge_ || !(is_wrong || (is_proven_ && expects_verdict_))) return StartOver();
   is_error_a_guess_ = is_error_a_guess_ || !is_wrong;
@@ -30,6 +31,7 @@ void ClockStanding::OnStep(absl::Duration step) {
 void ClockStanding::OnCompared(const std::string& endpoint, uint64_t era,
                                const Comparison& comparison) {
   if (era != era_) return;
+  if (comparison.is_trusted) OnTrustedTime(endpoint, comparison.ahead);
   comparisons_[endpoint] = comparison;
   if (IsBeyondSkew(comparison.ahead)) is_error_a_guess_ = false;
 }
@@ -38,6 +40,24 @@ void ClockStanding::OnFutureVersion(const std::string& endpoint) {
   // If the peer had such a version when the clocks were compared, the verdict has allowed for it.
   const auto found = comparisons_.find(endpoint);
   if (found != comparisons_.end() && !found->second.has_future_version) Doubt();
+}
+
+void ClockStanding::OnTrustedTime(const std::string& endpoint, absl::Duration ahead) {
+  if (ahead <= skew_max_) {
+    challengers_.erase(endpoint);
+  } else if (trust() == Trust::kTrusted && challengers_.insert(endpoint).second) {
+    Doubt();
+  }
+}
+
+absl::Duration ClockStanding::WitnessedError(const Jury& jury) const {
+  absl::Duration error;
+  for (const std::string& endpoint : jury.reachable) {
+    const auto found = comparisons_.find(endpoint);
+    if (found == comparisons_.end() || !IsBeyondSkew(found->second.ahead)) return {};
+    if (found->second.is_trusted) error = -found->second.ahead;
+  }
+  return error;
 }
 
 void ClockStanding::Judge(const Jury& jury, absl::Time now) {
@@ -55,7 +75,10 @@ void ClockStanding::Judge(const Jury& jury, absl::Time now) {
     differences.push_back(*ahead);
     if (!IsBeyondSkew(*ahead)) ++agreeing_count;
   }
-  const absl::Duration error = OwnClockError(std::move(differences), judge_count);
+  absl::Duration error = OwnClockError(std::move(differences), judge_count);
+  // A majority has confirmed the time of a trusted peer, and may be out of reach now.
+  const bool has_verdict = 2 * agreeing_count > judge_count || IsBeyondSkew(error);
+  if (!has_verdict && trust() == Trust::kUnproven) error = WitnessedError(jury);
   if (2 * agreeing_count > judge_count || IsBeyondSkew(error)) {
     error_ = error;
     is_proven_ = true;

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,7 @@ class ClockStanding {
   struct Comparison {
     absl::Duration ahead;             // As ClockDifference.
     bool has_future_version = false;  // The peer held a version beyond the skew of this clock.
+    bool is_trusted = false;          // The peer trusts its clock.
   };
 
   // The clock is unproven at first. It is wrong once it is over `skew_max` from the majority.
@@ -61,6 +63,9 @@ class ClockStanding {
   // The peer has shown a version beyond the skew of this clock. A machine that was paused with all
   // its clocks has no other sign of that.
   void OnFutureVersion(const std::string& endpoint);
+  // A peer that trusts its clock has told a time that is `ahead` of this clock. If that is beyond
+  // the skew, this machine may have been paused, as no clock gains time unnoticed.
+  void OnTrustedTime(const std::string& endpoint, absl::Duration ahead);
   // Gives the verdict, if the comparisons allow one.
   void Judge(const Jury& jury, absl::Time now);
 
@@ -71,6 +76,8 @@ class ClockStanding {
   bool IsBeyondSkew(absl::Duration distance) const {
     return absl::AbsDuration(distance) > skew_max_;
   }
+  // Returns the error that a trusted peer finds, if no peer agrees with this clock; else 0.
+  absl::Duration WitnessedError(const Jury& jury) const;
   void StartOver();
   void Doubt();
   void BeginEra();
@@ -86,6 +93,7 @@ class ClockStanding {
   absl::Time wait_end_ = absl::InfiniteFuture();  // Until the first Judge after a doubt.
   uint64_t era_ = 0;
   std::map<std::string, Comparison> comparisons_;  // Of this era, by endpoint.
+  std::set<std::string> challengers_;  // Peers whose trusted time has caused a doubt already.
 };
 
 }  // namespace slipstream::gossip

@@ -45,6 +45,7 @@ struct NodeSummary {
   std::string cluster_name;    // Empty: its cluster has no name.
   uint64_t cluster_id = 0;     // 0 if the node has no epoch.
   uint64_t clock_ms = 0;       // The node's wall clock when it answered; 0 if not sent.
+  bool trusts_clock = false;   // As ClockStanding::Trust::kTrusted.
   // The nodes that it audits, or is about to audit again.
   std::vector<NodeId> repairs_with;
   MachineNames machine = {};

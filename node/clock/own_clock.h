@@ -39,6 +39,7 @@ class OwnClock {
 
   // These are as those of ClockStanding.
   gossip::ClockStanding::Trust trust() const { return trust_.load(); }
+  bool is_trusted() const { return trust() == gossip::ClockStanding::Trust::kTrusted; }
   bool is_awaited() const { return is_awaited_.load(); }
   absl::Duration error() const { return absl::Milliseconds(error_ms_.load()); }
   uint64_t era() const { return era_.load(); }

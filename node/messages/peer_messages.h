@@ -78,7 +78,8 @@ struct PushRecordsResponse {
   base::Hlc mark = 0;                      // Its mark for the actor of the stretch.
   storage::Lsn lsn = 0;                    // As Heartbeat::lsn.
   std::vector<gossip::Superseded> superseded = {};
-  bool is_unsynced = false;  // As in Heartbeat, for `mark`.
+  bool is_unsynced = false;       // As in Heartbeat, for `mark`.
+  uint64_t trusted_clock_ms = 0;  // The responder's wall clock, if it trusts that.
 };
 
 struct AskStandingRequest {

@@ -166,6 +166,13 @@ void HeartbeatExchange::OnPushed(gossip::NodeId node_id, const PushRecordsRespon
     state_.waits.NoteSuperseded(superseded);
     NoteVersion(node_id, superseded.by, wall, state_);
   }
+  const absl::Duration ahead =
+      absl::FromUnixMillis(static_cast<int64_t>(response.trusted_clock_ms)) - wall;
+  if (response.trusted_clock_ms != 0 && ahead > state_.options.clock_skew_max) {
+    const std::string& endpoint = state_.members().Find(node_id)->endpoint;
+    state_.clock.Change(
+        [&](gossip::ClockStanding& clock) { clock.OnTrustedTime(endpoint, ahead); });
+  }
   const base::Version mark{response.mark, state_.store.engine().actor()};
   if (state_.peer_marks.OnMark(node_id, response.actor, mark, response.lsn)) {
     if (!response.is_unsynced) state_.peer_marks.OnSynced(node_id, mark);

@@ -5,11 +5,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "gossip/marks/told_conditions.h"
+#include "storage/io/disk_full.h"
 
 namespace slipstream::node {
 namespace {
 
 using ConditionKind = gossip::Condition::Kind;
+
+constexpr absl::Duration kCallDelayMax = absl::Seconds(3);
 
 // Whether the node has had all that each of its peers had. The members of a new cluster, and those
 // beside an earlier version, know that before they vote.
@@ -34,8 +37,8 @@ void AddLag(ReplicaStore& store, const ClusterView& view, absl::Time now,
   if (!store.ledger().votes() && !HasBeenLevelWithAll(view))
     conditions.push_back({ConditionKind::kRecovering});
   if (const MemberState* ahead = PeerAheadOfFullDisk(store, view)) {
-    const uint64_t count = ahead->summary->key_count -
-                           std::min<uint64_t>(ahead->summary->key_count, store.tree().leaf_count());
+    const uint64_t own_count = store.tree().leaf_count();
+    const uint64_t count = std::max(ahead->summary->key_count, own_count + 1) - own_count;
     return conditions.push_back(
         {ConditionKind::kFarBehind, absl::StrCat(count, " keys from ", ahead->endpoint)});
   }
@@ -54,8 +57,9 @@ void AddLag(ReplicaStore& store, const ClusterView& view, absl::Time now,
 const MemberState* PeerAheadOfFullDisk(ReplicaStore& store, const ClusterView& view) {
   if (store.disk().state() != gossip::DiskState::kFull) return nullptr;
   for (const MemberState& member : view.members) {
-    if (!member.self && member.reachable && member.summary.has_value() &&
-        member.summary->key_count > store.tree().leaf_count())
+    if (member.self || !member.reachable || !member.summary.has_value()) continue;
+    if (member.summary->key_count > store.tree().leaf_count() ||
+        storage::IsDiskFull(member.repair_error))
       return &member;
   }
   return nullptr;
@@ -85,6 +89,14 @@ std::vector<gossip::Condition> OwnConditions(ReplicaStore& store, const ClusterV
   if (!view.awaited.empty()) conditions.push_back({ConditionKind::kArriving, view.awaited});
   AddLag(store, view, now, conditions);
   return conditions;
+}
+
+gossip::Duties ReliefOf(ReplicaStore& store, const ClusterView& view) {
+  // A node whose disk hangs asks its peers nothing, so its view gets old. Sound peers go on
+  // calling.
+  const bool is_left_alone =
+      store.disk().hangs() && store.disk().silence() > 2 * view.gossip_cycle + kCallDelayMax;
+  return is_left_alone ? gossip::Duties() : view.relieved;
 }
 
 gossip::Condition CertificateEnd(absl::Time end, absl::Time now) {

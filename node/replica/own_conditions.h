@@ -18,7 +18,7 @@ namespace slipstream::node {
 inline constexpr uint64_t kBehindKeysMax = 1000;
 inline constexpr absl::Duration kBehindTimeMax = absl::Minutes(1);
 
-// Returns a peer with more keys than this node, if its disk is full; else null. However few they
+// Returns a peer with writes that this node lacks, if its disk is full; else null. However few they
 // are, it cannot take them.
 const MemberState* PeerAheadOfFullDisk(ReplicaStore& store, const ClusterView& view);
 
@@ -28,6 +28,9 @@ std::vector<gossip::Condition> StoreConditions(ReplicaStore& store);
 // Returns those and all others but the clock's, at the wall clock's time `now`.
 std::vector<gossip::Condition> OwnConditions(ReplicaStore& store, const ClusterView& view,
                                              absl::Time now);
+
+// Returns what other nodes can do in the place of this one.
+gossip::Duties ReliefOf(ReplicaStore& store, const ClusterView& view);
 
 // Returns the condition of a certificate that is to be renewed.
 gossip::Condition CertificateEnd(absl::Time end, absl::Time now);

@@ -203,6 +203,7 @@ absl::StatusOr<PeerResponse> Replica::Answer(PeerRequest request, absl::Time now
                                              const PeerCaller& caller) {
   // In the words of the caller, who shows them.
   SLIP_RETURN_IF_ERROR(gossip::CheckCluster(engine().cluster_name(), caller.cluster_name));
+  store_->disk().NoteCall();
   // Peers then pass this node by as they do a dead one, and can say why.
   if (store_->disk().hangs()) return gossip::DiskHangsError();
   const bool counts_for_level = CountsForLevel(request);
@@ -332,7 +333,7 @@ RepairStats Replica::repair_stats() const {
 gossip::Fitness Replica::FitnessAt(absl::Time now) const {
   using Kind = gossip::Condition::Kind;
   const std::shared_ptr<const ClusterView> view = protocol_->view();
-  gossip::Fitness fitness{OwnConditions(*store_, *view, now), view->relieved};
+  gossip::Fitness fitness{OwnConditions(*store_, *view, now), ReliefOf(*store_, *view)};
   const gossip::ClockState state = ClockAt(now);
   if (has_peers()) {
     if (auto found = ConditionOf(state, options_.clock_skew_max))
@@ -350,7 +351,7 @@ absl::Status Replica::CheckDuty(gossip::Duty duty) const {
   if (protocol_->is_removed()) return protocol_->view()->removal;
   const gossip::DiskState disk = store_->disk().state();
   if (disk == gossip::DiskState::kSound) return absl::OkStatus();
-  const gossip::Fitness fitness{ConditionsOf(disk), protocol_->view()->relieved};
+  const gossip::Fitness fitness{ConditionsOf(disk), ReliefOf(*store_, *protocol_->view())};
   return fitness.Can(duty) ? absl::OkStatus() : RefusalFor(*fitness.Obstacle(duty));
 }
 

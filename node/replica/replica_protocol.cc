@@ -496,6 +496,8 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::AnswerInScope(PeerRequest request,
   absl::StatusOr<PushRecordsResponse> pushed =
       AnswerPushRecords(store, std::get<PushRecordsRequest>(request), limits, wall);
   if (pushed.ok()) pusher_.OnReceived(caller.node_id, *pushed);
+  if (pushed.ok() && state_.clock.is_trusted())
+    pushed->trusted_clock_ms = std::max<int64_t>(absl::ToUnixMillis(wall), 0);
   waiter_.OnMarksRisen();
   store.feed().Wake();
   return pushed;

@@ -88,7 +88,8 @@ void RootExchange::CompareClocks(const std::string& endpoint,
   const gossip::ClockStanding::Comparison comparison{
       .ahead = gossip::ClockDifference(absl::FromUnixMillis(static_cast<int64_t>(theirs.clock_ms)),
                                        reply.at.wall, took),
-      .has_future_version = base::TimeFromHlc(theirs.hlc) > reply.at.wall + skew_max};
+      .has_future_version = base::TimeFromHlc(theirs.hlc) > reply.at.wall + skew_max,
+      .is_trusted = theirs.trusts_clock};
   const absl::Duration before = state_.clock.AheadOf(endpoint).value_or(comparison.ahead);
   state_.clock.Change(
       [&](gossip::ClockStanding& clock) { clock.OnCompared(endpoint, clock_era, comparison); });
@@ -283,6 +284,7 @@ ExchangeRootsResponse RootExchange::Answer(const ExchangeRootsRequest& request, 
   const RootKeeper::Work effort = request.sender.settling ? RootKeeper::Work() : RootKeeper::kBrief;
   ExchangeRootsResponse own = is_for_client ? DescribeForClient(effort) : DescribeForGossip();
   own.responder.clock_ms = static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixMillis(wall), 0));
+  own.responder.trusts_clock = state_.clock.is_trusted();
   return own;
 }
 

@@ -19,12 +19,17 @@ void Tell(const gossip::Condition& condition, EpochView& view) {
 }
 
 // Adds those conditions of a peer that take this node's clock to see.
-void AddDatedConditions(const gossip::Troubles& troubles, absl::Duration own_error, absl::Time wall,
-                        MemberState& member) {
+void AddDatedConditions(const gossip::Troubles& troubles, const ProtocolState& state,
+                        absl::Time wall, MemberState& member) {
   // If this node's clock is the wrong one, the others are right.
   const absl::Duration ahead = member.clock_ahead.value_or(absl::ZeroDuration());
-  if (absl::AbsDuration(ahead) > gossip::kClockErrorMax &&
-      absl::AbsDuration(ahead + own_error) > gossip::kClockErrorMax) {
+  const absl::Duration error = absl::AbsDuration(ahead + state.clock.error());
+  // Version 0.5.0 does not say that its clock is wrong.
+  if (error > state.options.clock_skew_max && member.clock_ahead.has_value() &&
+      state.clock.is_trusted() && !troubles.has_wrong_clock && !member.summary->trusts_clock) {
+    member.conditions.push_back({gossip::Condition::Kind::kClockWrong});
+  }
+  if (absl::AbsDuration(ahead) > gossip::kClockErrorMax && error > gossip::kClockErrorMax) {
     member.conditions.push_back(
         {gossip::Condition::Kind::kClockOff, gossip::DistanceInWords(ahead)});
   }
@@ -49,8 +54,7 @@ void ReportTroubles(const ProtocolState& state, const Pusher& pusher, absl::Time
     const gossip::Member* const member = state.members().At(each.endpoint);
     if (each.self || each.member_name.empty() || member == nullptr) continue;
     const gossip::PeerMarks::Peer* const peer = state.peer_marks.Find(*member);
-    if (peer != nullptr)
-      AddDatedConditions(peer->heartbeat.progress.troubles, state.clock.error(), wall, each);
+    if (peer != nullptr) AddDatedConditions(peer->heartbeat.progress.troubles, state, wall, each);
     for (gossip::Condition& condition : each.conditions) {
       condition.member = each.member_name;
       Tell(condition, view.epoch);

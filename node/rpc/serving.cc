@@ -16,7 +16,7 @@ WorkerPool& Serving::WorkersFor(Method method) const {
 absl::StatusOr<PeerResponse> Serving::Answer(PeerRequest request, const PeerCaller& caller,
                                              size_t request_bytes, storage::Lsn* lsn) const {
   absl::StatusOr<PeerResponse> response =
-      replica->Answer(std::move(request), WallNow(), lsn, caller);
+      replica->Answer(std::move(request), service->host->Now(), lsn, caller);
   commits->NoteAppended(request_bytes);
   if (replica->has_outgoing()) service->host->WakeProtocol();
   return response;

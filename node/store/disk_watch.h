@@ -43,6 +43,10 @@ class DiskWatch {
   gossip::DiskState state() const { return state_.load(); }
   bool hangs() const { return state() == gossip::DiskState::kHanging; }
 
+  // Notes a call of a peer, and returns for how long there has been none.
+  void NoteCall() { silent_look_count_.store(0, std::memory_order_relaxed); }
+  absl::Duration silence() const { return silent_look_count_.load() * kPeriod; }
+
   // What the background work has last found wrong with the machine, and its last error of the
   // device; OK once that work succeeds again.
   void NoteTroubles(const gossip::Troubles& troubles, absl::Status error)
@@ -68,6 +72,7 @@ class DiskWatch {
   std::atomic<gossip::DiskState> state_ = gossip::DiskState::kSound;
 
   std::atomic<uint64_t> reserved_bytes_ = 0;
+  std::atomic<int64_t> silent_look_count_ = 0;
   mutable absl::Mutex mutex_;
   gossip::Troubles troubles_ ABSL_GUARDED_BY(mutex_);
   absl::Status error_ ABSL_GUARDED_BY(mutex_);

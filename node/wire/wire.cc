@@ -58,6 +58,7 @@ v1::NodeSummary SummaryToProto(NodeSummary summary) {
   message.set_redis_rules_crc(summary.redis_rules_crc);
   message.set_is_name_given(!summary.machine.node.empty());
   message.set_clock_ms(summary.clock_ms);
+  message.set_trusts_clock(summary.trusts_clock);
   for (const uint64_t node_id : summary.repairs_with) message.add_repairs_with(node_id);
   return message;
 }
@@ -94,6 +95,7 @@ absl::StatusOr<NodeSummary> SummaryFromProto(v1::NodeSummary message) {
   summary.run = message.run();
   summary.cluster_name = std::move(*message.mutable_cluster_name());
   summary.clock_ms = message.clock_ms();
+  summary.trusts_clock = message.trusts_clock();
   summary.repairs_with.assign(message.repairs_with().begin(), message.repairs_with().end());
   return summary;
 }
@@ -402,6 +404,7 @@ v1::PushRecordsResponse ToProto(const PushRecordsResponse& response) {
   message.set_mark(response.mark);
   message.set_lsn(response.lsn);
   message.set_is_unsynced(response.is_unsynced);
+  message.set_trusted_clock_ms(response.trusted_clock_ms);
   for (const gossip::Superseded& superseded : response.superseded) {
     v1::Superseded& added = *message.add_superseded();
     added.mutable_version()->set_hlc(superseded.hlc);
@@ -412,12 +415,14 @@ v1::PushRecordsResponse ToProto(const PushRecordsResponse& response) {
 
 absl::StatusOr<PushRecordsResponse> FromProto(const v1::PushRecordsResponse& message) {
   SLIP_RETURN_IF_ERROR(CheckCount("superseded", message.superseded_size()));
-  PushRecordsResponse response{.applied_count = message.applied_count(),
-                               .held_back_count = message.held_back_count(),
-                               .actor = base::ActorId{message.actor()},
-                               .mark = message.mark(),
-                               .lsn = message.lsn(),
-                               .is_unsynced = message.is_unsynced()};
+  PushRecordsResponse response{
+      .applied_count = message.applied_count(),
+      .held_back_count = message.held_back_count(),
+      .actor = base::ActorId{message.actor()},
+      .mark = message.mark(),
+      .lsn = message.lsn(),
+      .is_unsynced = message.is_unsynced(),
+      .trusted_clock_ms = std::min(message.trusted_clock_ms(), kClockMsMax)};
   for (const v1::Superseded& superseded : message.superseded()) {
     response.superseded.push_back({superseded.version().hlc(), FromProto(superseded.by())});
   }

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <string>
+#include <variant>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -155,16 +156,17 @@ TEST(ReplicaClockTest, ALeapStopsWritesAtOnceAlsoIfItCutsTheNodeOff) {
   EXPECT_OK(Write(cluster, 0));
 }
 
-TEST(ReplicaClockTest, ALeapAtANodeThatIsCutOffHoldsCallsForTwoSeconds) {
+TEST(ReplicaClockTest, ALeapAtANodeThatIsCutOffHoldsCallsForAMoment) {
   ReplicaCluster cluster(3);
   cluster.Run(absl::Seconds(3));
   StepClock(cluster, absl::ZeroDuration());
   cluster.Isolate(0, true);
   cluster.Run(absl::Seconds(20));
   EXPECT_TRUE(StepClock(cluster, absl::Minutes(5)));
-  cluster.Run(absl::Seconds(1));
+  cluster.Step();
+  cluster.Run(absl::Milliseconds(1200));
   EXPECT_FALSE(cluster.at(0).Admits({}, gossip::Level::kOne));
-  cluster.Run(absl::Seconds(2));
+  cluster.Run(absl::Milliseconds(400));
   EXPECT_TRUE(cluster.at(0).Admits({}, gossip::Level::kOne));
   EXPECT_OK(Write(cluster, 0));
 }
@@ -179,6 +181,21 @@ TEST(ReplicaClockTest, ANodeThatBootsAheadAdmitsNoCallBeforeItKnows) {
   EXPECT_EQ(written, absl::nullopt);
   cluster.Run(absl::Seconds(1));
   EXPECT_EQ(base::ReasonOf(written.value()), base::kReasonClockWrong);
+}
+
+TEST(ReplicaClockTest, OneTrustedPeerSufficesToFindThatANodeHasBootedWithAWrongClock) {
+  for (const size_t count : {2, 3}) {
+    ReplicaCluster cluster(count);
+    cluster.Run(absl::Seconds(3));
+    if (count == 3) cluster.Kill(2);
+    RestartWithClock(cluster, 0, absl::Hours(2));
+    cluster.Run(absl::Seconds(5));
+    ExpectNoWrites(cluster, 0, "is 2h ahead");
+    EXPECT_OK(Write(cluster, 1));
+    RestartWithClock(cluster, 0, absl::ZeroDuration());
+    cluster.Run(absl::Seconds(5));
+    EXPECT_OK(Write(cluster, 0));
+  }
 }
 
 TEST(ReplicaClockTest, AWrongClockStaysWrongWhenItsWitnessesStop) {
@@ -208,6 +225,40 @@ TEST(ReplicaClockTest, AQuorumWriteOfAPausedMachineHasAnUnknownOutcome) {
   EXPECT_THAT(outcome.value(),
               StatusIs(absl::StatusCode::kDeadlineExceeded, HasSubstr("a clock is wrong")));
   ExpectNoWrites(cluster, 0, "behind");
+}
+
+// Its time to live would be counted from before the pause.
+TEST(ReplicaClockTest, SoHasOneThatFollowsAPauseInWhichNobodyWrote) {
+  for (const size_t count : {2, 3}) {
+    ReplicaCluster cluster(count);
+    cluster.Run(absl::Seconds(5));
+    for (size_t other = 1; other < count; ++other) cluster.SetClock(other, absl::Minutes(10));
+    const base::Version version = cluster.Put(0, "key", "after the pause").versions[0];
+    absl::optional<absl::Status> outcome;
+    cluster.at(0).Await({.token = {version},
+                         .level = gossip::Level::kQuorum,
+                         .timeout = absl::Seconds(5),
+                         .first_written = version.hlc,
+                         .done = [&](const absl::Status& status, auto) { outcome = status; }});
+    cluster.Run(absl::Seconds(2));
+    EXPECT_THAT(outcome.value(),
+                StatusIs(absl::StatusCode::kDeadlineExceeded, HasSubstr("a clock is wrong")));
+    EXPECT_OK(Write(cluster, 1));
+  }
+}
+
+TEST(ReplicaClockTest, APeerOfAnEarlierVersionIsFoundToHaveAWrongClock) {
+  ReplicaCluster cluster(3);
+  cluster.observer = [](size_t, size_t, const PeerRequest&, PeerResponse& response) {
+    if (auto* told = std::get_if<AskStandingResponse>(&response))
+      told->heartbeat.progress.troubles.has_wrong_clock = false;
+    if (auto* told = std::get_if<ExchangeRootsResponse>(&response))
+      told->heartbeat->progress.troubles.has_wrong_clock = false;
+  };
+  cluster.Run(absl::Seconds(10));
+  RestartWithClock(cluster, 0, absl::Hours(2));
+  cluster.Run(absl::Seconds(5));
+  EXPECT_FALSE(gossip::Fitness{cluster.Seen(1, 0).conditions}.Can(gossip::Duty::kLead));
 }
 
 TEST(ReplicaClockTest, ATroubleOfAllClocksLeavesAllNodesTheirClients) {

@@ -29,12 +29,16 @@ class FullDiskTest : public MarksFixture {
   FullDiskTest() {
     Put(0, "old");
     Rest();
+    Fill();
+  }
+
+  // Gives each of the large keys a new value.
+  void Fill() {
     // The small files fit, but no further segment.
     cluster_.disk(kFull).set_capacity_bytes(cluster_.disk(kFull).used_bytes() + (1 << 20));
-    base::Random rng(1);
     std::string value(20'000, '\0');
     for (size_t index = 0; index < 500; ++index) {
-      for (char& each : value) each = static_cast<char>(rng.Next());
+      for (char& each : value) each = static_cast<char>(rng_.Next());
       Put(0, absl::StrCat("large", index), value);
       cluster_.Step();
     }
@@ -47,6 +51,8 @@ class FullDiskTest : public MarksFixture {
     cluster_.at(kFull).store().disk().Look(DiskWatch::Space::kEnough);
   }
   uint64_t failure_count() { return cluster_.at(kFull).repair_stats().failed_repair_count; }
+
+  base::Random rng_{1};
 };
 
 TEST_F(FullDiskTest, ACatchUpTakesTheDeletesOfItsKeysFromBehindWhatDoesNotFit) {
@@ -99,6 +105,17 @@ TEST_F(FullDiskTest, ALongSearchInVainIsFollowedByARestThatEndsWithRoom) {
   GiveRoom();
   Rest();
   EXPECT_TRUE(cluster_.Converged());
+}
+
+TEST_F(FullDiskTest, ItIsKnownToLackNewValuesThoughItHasAsManyKeys) {
+  GiveRoom();
+  cluster_.Run(absl::Seconds(20));
+  ASSERT_TRUE(cluster_.Converged());
+  Fill();
+  cluster_.at(kFull).store().disk().Look(DiskWatch::Space::kNone);
+  cluster_.Run(absl::Seconds(20));
+  ASSERT_EQ(cluster_.at(kFull).tree().leaf_count(), cluster_.at(0).tree().leaf_count());
+  EXPECT_EQ(cluster_.service(kFull).Read().lag(), Shortfall::kCatchingUp);
 }
 
 }  // namespace

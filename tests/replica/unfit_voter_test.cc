@@ -118,6 +118,17 @@ TEST_F(UnfitVoterTest, AHangingDiskRefusesEveryCallSoThatItsClientMovesOn) {
   EXPECT_THAT(admitted, HasReason(gossip::kReasonLevelUnreachable));
 }
 
+TEST_F(UnfitVoterTest, AHangingDiskLeavesReadsToOthersOnlyWhileTheyCall) {
+  const DiskWatch::Operation sync(&WatchOf(leader_));
+  for (absl::Duration time; time < absl::Seconds(10); time += DiskWatch::kPeriod)
+    WatchOf(leader_).Look(DiskWatch::Space::kEnough);
+  EXPECT_OK(cluster_.at(leader_).CheckDuty(gossip::Duty::kRead));
+  EXPECT_TRUE(Can(leader_, gossip::Duty::kRead));
+  cluster_.Run(absl::Seconds(2));
+  EXPECT_THAT(cluster_.at(leader_).CheckDuty(gossip::Duty::kRead),
+              HasReason(gossip::kReasonLevelUnreachable));
+}
+
 TEST_F(UnfitVoterTest, ASerialWriteIsMadeNowhereOnceItsClientHasGone) {
   struct Gone : storage::Caller {
     bool is_gone() const override { return true; }

@@ -26,6 +26,7 @@ struct Cluster {
   size_t voter_count = 2;  // Without the node.
   bool is_voter = true;
   std::array<int, kPeerCount> peer_error_hours = {};
+  bool has_trusted_peers = false;  // Those whose clocks are right know that.
 };
 
 enum class Event {
@@ -68,6 +69,7 @@ class World {
   // Returns the promise that the event breaks; empty if there is none.
   std::string Take(Event event) {
     const World before = *this;
+    is_fresh_witness_ = false;
     Apply(event);
     Judge();
     const bool is_step = event == Event::kStepAhead || event == Event::kStepBack;
@@ -87,6 +89,10 @@ class World {
     if (is_step && before.clock_.trust() == Trust::kTrusted && before.ReachesMajority() &&
         !is_wrong)
       return "a step of a trusted clock goes unpunished";
+    const bool is_only_peer = reachable_[0] != reachable_[1];
+    if (is_fresh_witness_ && is_only_peer && !is_wrong && !was_wrong &&
+        (error_hours_ < 0 || !is_blind_))
+      return "a wrong clock is used beside a trusted one";
     if (clock_.trust() == Trust::kUnproven && clock_.is_awaited() == (now_ > doubted_at_))
       return "calls do not wait exactly as long as they should";
     return HealedCopy().HasRightVerdict() ? "" : "a majority does not settle it";
@@ -173,14 +179,22 @@ class World {
 
   Exchange Send(size_t peer) const {
     const int ahead_hours = cluster_.peer_error_hours[peer] - error_hours_;
-    return {clock_.era(), {absl::Hours(ahead_hours), ahead_hours > 0}};
+    return {clock_.era(),
+            {absl::Hours(ahead_hours), ahead_hours > 0,
+             cluster_.has_trusted_peers && cluster_.peer_error_hours[peer] == 0}};
   }
 
   void Answer(size_t peer, const Exchange& exchange) {
     reachable_[peer] = true;
     if (exchange.era == clock_.era() && exchange.comparison.ahead != absl::ZeroDuration())
       is_unwitnessed_ = false;
+    const bool is_current = exchange.era == clock_.era();
+    const uint64_t era = clock_.era();
     clock_.OnCompared(EndpointOf(peer), exchange.era, exchange.comparison);
+    if (clock_.era() != era) NoteDoubt();
+    // What it has missed since the exchange began is still unknown to it.
+    is_fresh_witness_ = is_current && exchange.comparison.is_trusted && error_hours_ != 0 &&
+                        exchange.comparison.ahead == absl::Hours(-error_hours_);
   }
 
   void Fail(size_t peer) {
@@ -217,6 +231,7 @@ class World {
   bool is_blind_ = false;
   bool is_unwitnessed_ = false;  // No peer has disagreed since the step that made the clock wrong.
   bool has_met_silence_ = false;
+  bool is_fresh_witness_ = false;  // A trusted peer has just shown the clock's error.
   std::array<bool, kPeerCount> reachable_ = {};
   absl::optional<Exchange> sent_;
   absl::Time now_ = absl::UnixEpoch();
@@ -256,6 +271,11 @@ TEST(ClockStandingModelTest, HoldsBesideAVoterWhoseClockIsWrong) {
 
 TEST(ClockStandingModelTest, HoldsAmongFiveVotersOfWhichAnotherHasTheSameWrongTime) {
   ExpectPromisesKept({.voter_count = 4, .peer_error_hours = {0, 1}});
+}
+
+TEST(ClockStandingModelTest, HoldsBesideVotersThatTrustTheirClocks) {
+  ExpectPromisesKept({.has_trusted_peers = true});
+  ExpectPromisesKept({.peer_error_hours = {0, 9}, .has_trusted_peers = true});
 }
 
 TEST(ClockStandingModelTest, HoldsForANonVoter) { ExpectPromisesKept({.is_voter = false}); }
