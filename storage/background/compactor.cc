@@ -383,7 +383,7 @@ absl::Status Compactor::Drop() {
   // Before the sync: what it says was given is durable then, so no dot is skipped after a crash.
   Manifest manifest = records_->GivenSoFar();
   // The copies, and whatever replaced the records that were not copied.
-  SLIP_RETURN_IF_ERROR(log_->Flush(Log::Mode::kSync).status());
+  SLIP_ASSIGN_OR_RETURN(manifest.header.durable_lsn, log_->Flush(Log::Mode::kSync));
   // What a blind write to a cold key killed may not be counted as dead yet. But who has seen all
   // records, has seen the current ones.
   if (!is_emptied_ && LiveBytes(segment) != 0 && seen_bytes_ != segment.record_bytes) {

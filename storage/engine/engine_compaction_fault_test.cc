@@ -1,6 +1,7 @@
 // Compaction and a world that is against it: full disks, damaged segments and manifests, files that
 // are gone or back.
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -262,6 +263,25 @@ TEST_F(DamagedSegmentTest, IsKeptUntilWhatIsCurrentInItHasBeenEvacuated) {
   CheckValues();
   Open();
   CheckValues();
+}
+
+TEST_F(DamagedSegmentTest, DamagedCopyIsNoTornTailOnceItsOriginalIsGone) {
+  Replace(1, 6);
+  while (HasSegment(1)) ASSERT_TRUE(engine_->Maintain().value());
+  const std::unique_ptr<MemoryFileSystem> killed = fs_.Clone();
+  engine_.reset();
+  int flip_count = 0;
+  const std::vector<std::string> names = killed->ListDirectory(kDirectory).value();
+  for (const std::string& name : names) {
+    const std::string path = JoinPath(kDirectory, name);
+    fs_.Install(path, killed->Contents(path));
+    const size_t offset = killed->Contents(path).find(values_.at("key0"));
+    if (offset == std::string::npos) continue;
+    fs_.FlipBit(path, offset, 0);
+    ++flip_count;
+  }
+  ASSERT_EQ(flip_count, 1);
+  EXPECT_THAT(TryOpen(), StatusIs(absl::StatusCode::kDataLoss, HasSubstr("1 record is lost")));
 }
 
 TEST_F(DamagedSegmentTest, QuarantinedRecordKeepsItsSegment) {

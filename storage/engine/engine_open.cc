@@ -263,7 +263,7 @@ absl::Status EngineImpl::Recover(base::Random* rng) {
   SLIP_RETURN_IF_ERROR(LoadIndex(runs));
   SLIP_RETURN_IF_ERROR(LoadFloor(runs));
   SLIP_RETURN_IF_ERROR(key_indexer_.Open(identity_.node_id, EndOf(loaded_)));
-  recovery_options.durable_lsn = identity_.durable_lsn;
+  recovery_options.durable_lsn = std::max(identity_.durable_lsn, manifest_.header.durable_lsn);
   if (loaded_.has_value()) {
     recovery_options.durable_lsn =
         std::max(recovery_options.durable_lsn, loaded_->index.durable_lsn);

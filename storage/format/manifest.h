@@ -68,7 +68,8 @@ struct ManifestHeader {
   base::Hlc last_hlc = 0;
   uint64_t last_tx_id = 0;
   uint32_t gap_count = 0;
-  std::array<uint8_t, 12> reserved = {};
+  std::array<uint8_t, 4> reserved = {};
+  Lsn durable_lsn = 0;  // So damage of the last copies does not pass for a torn tail. 0: unknown.
   std::array<uint64_t, base::kShardCount> last_sequences = {};  // Of the actor's dots, by shard.
 };
 inline constexpr size_t kManifestHeaderBytes = 2112;
@@ -84,6 +85,7 @@ static_assert(offsetof(ManifestHeader, last_hlc) == 32);
 static_assert(offsetof(ManifestHeader, last_tx_id) == 40);
 static_assert(offsetof(ManifestHeader, gap_count) == 48);
 static_assert(offsetof(ManifestHeader, reserved) == 52);
+static_assert(offsetof(ManifestHeader, durable_lsn) == 56);
 static_assert(offsetof(ManifestHeader, last_sequences) == 64);
 
 // Copyable.

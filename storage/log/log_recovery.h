@@ -44,7 +44,7 @@ struct LogRecoveryOptions {
   // Segments of which all is known from a checkpoint: not read where the headers around them prove
   // that nothing is missing.
   absl::Span<const KnownSegment> known_segments;
-  Lsn durable_lsn = 0;               // The identity says that records up to here were durable.
+  Lsn durable_lsn = 0;               // Another file says that records up to here were durable.
   uint64_t segment_bytes = 0;        // Prepared segments that are longer are removed,
   uint64_t first_segment_bytes = 0;  // and those that are shorter; 0: than segment_bytes.
   // Streamed transactions that take effect before this are known from the checkpoint: not applied.
