@@ -12,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "cli/client/client.h"
+#include "cli/mirror/renewals.h"
 #include "cli/terminal/text.h"
 #include "node/threads/real_clock.h"
 #include "slipstream/v1/admin.pb.h"
@@ -108,6 +109,7 @@ absl::Status AuthorityReplacement::Switch(absl::Time now, absl::Duration valid_f
   // Not when it is made again: the directory with which to ask may be the one that is half written.
   if (authority_.stage() == Stage::kAdded) {
     SLIP_RETURN_IF_ERROR(CheckMembers(session_, authority_.newest(), Need::kBelieve));
+    SLIP_RETURN_IF_ERROR(AskEdges(EdgeNeed::kTrust));
     authority_.SwitchAuthority();
     SLIP_RETURN_IF_ERROR(authority_.Save());
   }
@@ -129,6 +131,7 @@ absl::Status AuthorityReplacement::Drop(absl::Time now) {
         holder.path, " --ca-dir ", authority_.path(), " makes one of the new"));
   }
   SLIP_RETURN_IF_ERROR(CheckMembers(session_, authority_.newest(), Need::kShowCertificate));
+  SLIP_RETURN_IF_ERROR(AskEdges(EdgeNeed::kShowCertificate));
   SLIP_RETURN_IF_ERROR(authority_.DropAuthority(now));
   // Before Save, after which the step cannot be made again.
   SLIP_RETURN_IF_ERROR(WriteTrustOfAll());
@@ -142,14 +145,21 @@ absl::Status AuthorityReplacement::Drop(absl::Time now) {
   return absl::OkStatus();
 }
 
-absl::Status AuthorityReplacement::CheckNobodyIsLeftOut(absl::Time now) const {
+absl::Status AuthorityReplacement::AskEdges(EdgeNeed need) const {
+  if (session_ == nullptr || edges_.empty()) return absl::OkStatus();
+  return CheckEdges(edges_, authority_.newest(), need, *session_, notes_);
+}
+
+absl::Status AuthorityReplacement::CheckNobodyIsLeftOut(absl::Time now) {
   SLIP_ASSIGN_OR_RETURN(const std::vector<node::Certificate> living, authority_.Living(now));
   std::set<std::string> left_out;
   for (const node::Certificate& certificate : living) {
     SLIP_ASSIGN_OR_RETURN(const node::Identity identity, certificate.identity());
     // By name, as for revoke: a client may have been given another role since.
     const auto is_its = [&](const Holder& holder) { return holder.identity.name == identity.name; };
-    if (std::none_of(holders_.begin(), holders_.end(), is_its)) left_out.insert(identity.name);
+    const bool is_named = std::any_of(holders_.begin(), holders_.end(), is_its);
+    if (IsOfEdge(identity)) edges_[identity.name] = is_named;
+    if (!is_named && (session_ == nullptr || !IsOfEdge(identity))) left_out.insert(identity.name);
   }
   if (left_out.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(

@@ -7,13 +7,16 @@
 #ifndef SLIPSTREAM_CLI_AUTHORITY_REPLACEMENT_H_
 #define SLIPSTREAM_CLI_AUTHORITY_REPLACEMENT_H_
 
+#include <map>
 #include <ostream>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "cli/cert/authority_directory.h"
 #include "cli/cert/tls_directory.h"
+#include "cli/mirror/edge_authorities.h"
 #include "cli/terminal/session.h"
 
 namespace slipstream::cli {
@@ -35,14 +38,20 @@ class AuthorityReplacement {
   // Has the holders believe the new authority alone, and deletes the key of the old one.
   absl::Status Drop(absl::Time now);
 
+  // After a step: whether an edge has a certificate in force.
+  bool has_edges() const { return !edges_.empty(); }
+
  private:
-  absl::Status CheckNobodyIsLeftOut(absl::Time now) const;
+  // An edge may be left out unless nobody is asked, as it gets the new authority from its hub.
+  absl::Status CheckNobodyIsLeftOut(absl::Time now);
+  absl::Status AskEdges(EdgeNeed need) const;
   absl::Status WriteTrustOfAll() const;
 
   AuthorityDirectory& authority_;
   std::vector<Holder>& holders_;
   const Session* const session_;
   std::ostream& notes_;
+  std::map<std::string, bool> edges_;  // As CheckEdges takes them.
 };
 
 }  // namespace slipstream::cli

@@ -30,6 +30,7 @@
 #include "cli/terminal/text.h"
 #include "node/tls/certificate.h"
 #include "node/tls/credentials.h"
+#include "node/tls/handed_over.h"
 #include "node/tls/host_name.h"
 #include "node/tls/identity.h"
 
@@ -130,14 +131,21 @@ void AddDirectory(const std::string& directory, Shown& shown) {
   std::error_code ignored;
   const bool is_authority = std::filesystem::exists(PathIn(directory, "ca.key"), ignored);
   shown.path = PathIn(directory, is_authority ? node::kAuthorityFile : node::kCertificateFile);
+  absl::StatusOr<node::CredentialFiles> files = node::ReadCredentialFiles(directory);
+  if (files.ok() &&
+      !node::ApplyHandedOver({node::ReadHandedOver(directory)}, *files).certificate_pem.empty())
+    shown.path = PathIn(directory, node::kRenewedCertificateFile);
   // If they cannot be read, one of the errors below says so.
-  if (const auto believed = ReadCertificates(PathIn(directory, node::kAuthorityFile));
+  if (const auto believed = files.ok() ? node::Certificate::ReadAll(files->authorities_pem)
+                                       : ReadCertificates(PathIn(directory, node::kAuthorityFile));
       believed.ok()) {
     for (const node::Certificate& one : *believed)
       shown.authorities.push_back(one.SubjectInWords());
   }
   if (is_authority) return;
-  const auto credentials = node::Credentials::Load(directory, absl::Now());
+  shown.error = files.status();
+  if (!files.ok()) return;
+  const auto credentials = node::Credentials::Check(directory, *std::move(files), absl::Now());
   shown.error = credentials.status();
   if (!credentials.ok()) return;
   shown.warning = (*credentials)->stray_list();
@@ -400,6 +408,9 @@ absl::StatusOr<ExitCode> CertCommand::ReplaceAuthority(Session& session) const {
   }
   session.out << "next: copy each directory to its node or client\n";
   if (is_last) return ExitCode::kOk;
+  if (replacement.has_edges())
+    session.out << "for the edges: slipctl cert renew --publish --ca-dir " << authority_path_
+                << "\n";
   session.out << "then: slipctl cert " << (is_first ? "switch" : "drop") << "-authority " << paths
               << " --ca-dir " << authority_path_ << "\n";
   return ExitCode::kOk;

@@ -18,6 +18,7 @@
 #include "cli/client/client.h"
 #include "cli/convergence.h"
 #include "cli/mirror/edge_actions.h"
+#include "cli/mirror/offers.h"
 #include "cli/mirror/rollout.h"
 #include "cli/report/cluster_report.h"
 #include "cli/report/explanation.h"
@@ -221,6 +222,11 @@ absl::StatusOr<ExitCode> ClusterCommands::Status(Session& session) const {
   // Last, as the client leaves a node that cannot list them.
   if (answers.status.key_index_share() == 1 && node::SteadyNow() < deadline)
     answers.fleet = client->ListEdges();
+  if (answers.fleet.ok() && !answers.fleet->edges().empty()) {
+    const absl::StatusOr<Offers> offers = ReadOffers(*client);
+    if (offers.ok()) answers.replaced_counts = offers->replaced_counts;
+    if (!offers.ok()) answers.fleet = offers.status();
+  }
   session.out << HealthText(Examine(answers), session.colors) << "\n"
               << StatusTable(answers.status, detail());
   return ExitCode::kOk;

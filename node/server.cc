@@ -280,8 +280,8 @@ absl::Status Server::Listen() {
 }
 
 void Server::StartMirrors(uint64_t seed) {
-  edge_ =
-      std::make_unique<LocalEdge>(options_.edge, service_, &gaps_, options_.data_directory, seed);
+  edge_ = std::make_unique<LocalEdge>(options_.edge, service_, &gaps_, options_.data_directory,
+                                      seed, security());
   serving_.edge = admin_serving_.edge = &edge_->edge();
   // Clients wait meanwhile, as their connections are not accepted yet.
   edge_->edge().AwaitGaps(kFirstContactMax);

@@ -161,9 +161,9 @@ class Engine {
   // (EngineStats::key_index_share): VisitEntries finds them then. The engine must outlive the list.
   virtual std::unique_ptr<KeyList> ListKeys(const ListRange& range, KeyOrder order) = 0;
   // Returns the entries of `keys`, tombstones and expired ones too; nullopt of a key that has none,
-  // or is in quarantine. Reads the cold ones together. Errors as VisitEntries; INVALID_ARGUMENT.
+  // or is hidden in quarantine. Reads cold ones together. Errors as VisitEntries; INVALID_ARGUMENT.
   virtual absl::StatusOr<std::vector<absl::optional<Entry>>> GetEntries(
-      absl::Span<const absl::string_view> keys) = 0;
+      absl::Span<const absl::string_view> keys, Quarantined quarantined = Quarantined::kHidden) = 0;
   // Reads the entries of `key_ids` into memory together, for calls to come, unless others would
   // have to leave for them. Returns whether it did. Those calls report what fails here.
   virtual bool LoadEntries(absl::Span<const base::KeyId> /*key_ids*/) { return false; }

@@ -66,6 +66,9 @@ struct Entry {
   friend bool operator==(const Entry&, const Entry&) = default;
 };
 
+// Whether a look at entries finds those of keys in quarantine.
+enum class Quarantined { kHidden, kShown };
+
 // Whether `record` has no dropped value, or one that can have been dropped: it expires, and nothing
 // else is in its place.
 inline bool HasSoundDigest(const Record& record) {

@@ -116,6 +116,11 @@ absl::StatusOr<node::Certificate> AuthorityDirectory::Renew(const node::Certific
   return Keep(pem);
 }
 
+std::string AuthorityDirectory::EndorseNewest() const {
+  SLIP_CHECK(stage() != Stage::kAlone);
+  return (stage() == Stage::kAdded ? authority() : authorities_.back()).Endorse(newest());
+}
+
 absl::StatusOr<node::Certificate> AuthorityDirectory::Keep(const std::string& pem) const {
   SLIP_ASSIGN_OR_RETURN(std::vector<node::Certificate> certificates,
                         node::Certificate::ReadAll(pem));

@@ -60,6 +60,9 @@ class AuthorityDirectory {
   // Makes another for the key and the identity of `earlier`, and keeps a copy.
   absl::StatusOr<node::Certificate> Renew(const node::Certificate& earlier,
                                           absl::Duration valid_for, absl::Time now) const;
+  // Returns the endorsement of the newest authority by the one that it replaces. There are two.
+  std::string EndorseNewest() const;
+
   // FAILED_PRECONDITION unless an authority that is here made `certificate`, and has not revoked
   // it.
   absl::Status CheckInForce(const node::Certificate& certificate) const;

@@ -85,10 +85,29 @@ bool IsKept(const std::string& prefix, Client& client) {
 
 // A resume that deletes keys needs consent.
 absl::Status ConfirmResume(const v1::MirrorStatus& mirror, Consent consent, Session& session) {
-  return Confirm(absl::StrCat(mirror.uploads() ? "The hub" : "This edge",
-                              " will lose each key and value in ", Quote(mirror.prefix()), " that ",
-                              mirror.uploads() ? "this edge" : "the hub", " lacks."),
-                 consent, session);
+  return Confirm(
+      absl::StrCat(mirror.uploads() ? "The hub" : "This edge", " will lose each key and value in ",
+                   Quote(mirror.prefix()), " that ",
+                   mirror.uploads() ? "this edge lacks, or has fetched beside keys of its own."
+                                    : "the hub lacks."),
+      consent, session);
+}
+
+// Asks if the mirror stops again, as it would delete keys.
+absl::Status ResumeAndAwait(v1::ResumeMirrorRequest request, uint64_t since_ms, Client& client,
+                            Session& session) {
+  const auto look = [&] { return CheckCaughtUp(request.prefix(), since_ms, client).status(); };
+  while (true) {
+    SLIP_RETURN_IF_ERROR(client.ResumeMirror(request));
+    absl::Status outcome = Poll(node::SteadyNow() + session.timeout, session, look);
+    if (!absl::IsFailedPrecondition(outcome) || !request.asks_first()) return outcome;
+    SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, StatusOfEdge(client));
+    const v1::MirrorStatus mirror =
+        FindStopped(status, request.prefix()).value_or(v1::MirrorStatus());
+    if (mirror.doomed_key_count() == 0) return outcome;
+    SLIP_RETURN_IF_ERROR(Confirm(DescribeDoomed(mirror, "this edge"), Consent::kAsked, session));
+    request.set_asks_first(false);
+  }
 }
 
 }  // namespace
@@ -176,11 +195,10 @@ absl::StatusOr<ExitCode> ResumeMirror(v1::ResumeMirrorRequest request, Consent c
   if ((request.keep_edge() && !mirror.keeps()) || !mirror.uploads())
     SLIP_RETURN_IF_ERROR(ConfirmResume(mirror, consent, session));
   request.set_prefix(mirror.prefix());
-  SLIP_RETURN_IF_ERROR(client->ResumeMirror(request));
-  const auto look = [&] {
-    return CheckCaughtUp(mirror.prefix(), status.clock_ms(), *client).status();
-  };
-  SLIP_RETURN_IF_ERROR(Poll(node::SteadyNow() + session.timeout, session, look));
+  if (request.prefer_edge() && !mirror.can_ask())
+    return UsageError("--prefer edge needs an upload of version 0.6.0; else give it at the hub");
+  request.set_asks_first(consent == Consent::kAsked);
+  SLIP_RETURN_IF_ERROR(ResumeAndAwait(request, status.clock_ms(), *client, session));
 
   v1::KeyRange replaced;
   replaced.set_prefix(absl::StrCat(node::kReplacedPrefix, mirror.prefix()));
@@ -191,9 +209,10 @@ absl::StatusOr<ExitCode> ResumeMirror(v1::ResumeMirrorRequest request, Consent c
   }
   session.out << NameMirror(mirror) << " has caught up\n";
   if (kept.count() > 0) {
-    session.out << Wrap(absl::StrCat("This edge keeps ",
-                                     FormatCount(kept.count(), "earlier value", "earlier values"),
-                                     " under ", Quote(replaced.prefix()), "."));
+    session.out << Wrap(absl::StrCat(
+        "This edge keeps ", FormatCount(kept.count(), "earlier value", "earlier values"), " under ",
+        Quote(replaced.prefix()),
+        ". slipctl status at the hub tells of those that have lost a conflict."));
   }
   return ExitCode::kOk;
 }

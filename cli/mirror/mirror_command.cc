@@ -100,17 +100,17 @@ void MirrorCommand::RegisterRemove(CommandLine& line, CLI::App& mirror) {
 
 absl::StatusOr<ExitCode> MirrorCommand::Resume(Session& session) const {
   const Consent consent = yes_ ? Consent::kGiven : Consent::kAsked;
-  if (edge_name_.empty() && !all_) {
-    if (!preferred_.empty()) return UsageError("--prefer goes with --edge or --all, at the hub");
-    v1::ResumeMirrorRequest request;
-    request.set_prefix(resumed_prefix_);
-    request.set_keep_edge(keep_edge_);
-    return ResumeMirror(request, consent, session);
-  }
-  if (all_ && !edge_name_.empty()) return UsageError("--all goes without --edge");
   if (keep_edge_ && !preferred_.empty()) return UsageError("--keep-edge goes without --prefer");
   if (!preferred_.empty() && preferred_ != "hub" && preferred_ != "edge")
     return UsageError(absl::StrCat("--prefer: ", Quote(preferred_), " is not hub or edge"));
+  if (edge_name_.empty() && !all_) {
+    v1::ResumeMirrorRequest request;
+    request.set_prefix(resumed_prefix_);
+    request.set_keep_edge(keep_edge_);
+    request.set_prefer_edge(preferred_ == "edge");
+    return ResumeMirror(request, consent, session);
+  }
+  if (all_ && !edge_name_.empty()) return UsageError("--all goes without --edge");
   const v1::MirrorSide side = keep_edge_             ? v1::MIRROR_SIDE_EDGE_ONLY
                               : preferred_ == "edge" ? v1::MIRROR_SIDE_EDGE
                               : preferred_ == "hub"  ? v1::MIRROR_SIDE_HUB
@@ -125,12 +125,13 @@ void MirrorCommand::RegisterResume(CommandLine& line, CLI::App& mirror) {
        .help =
            {.summary = "Let a stopped mirror go on",
             .details =
-                "An upload first fetches the hub's keys, and stops any other machine that uploads "
+                "An upload merges its keys with the hub's, and stops any other machine that "
+                "uploads "
                 "them.\nA download takes the hub's keys in place of the edge's. The command waits "
                 "until the mirror\nhas caught up, or for --timeout; the mirror goes on without it."
-                "\n\nAt the hub it takes --edge or --all, and asks for a side where values "
-                "differ.\n"
-                "At the edge itself it takes neither, and the hub's values stay.",
+                "\n\nAt the hub it takes --edge or --all, and asks for a side if both have "
+                "changed a key.\n"
+                "At the edge itself it takes neither, and prefers the hub.",
             .examples = {"slipctl mirror resume --edge shop17",
                          "slipctl mirror resume --all --prefer edge",
                          "slipctl mirror resume shop/17/ --keep-edge"}},
@@ -141,10 +142,10 @@ void MirrorCommand::RegisterResume(CommandLine& line, CLI::App& mirror) {
       ->type_name("NAME")
       ->check(base::WhyNoValue);
   resume.add_flag("--all", all_, "At the hub: all edges");
-  resume.add_option("--prefer", preferred_, "Whose value stays where they differ: hub or edge")
+  resume.add_option("--prefer", preferred_, "Whose value wins a conflict: hub or edge")
       ->type_name("SIDE")
       ->check(base::WhyNoValue);
-  resume.add_flag("--keep-edge", keep_edge_, "Fetch nothing: the hub loses what the edge lacks");
+  resume.add_flag("--keep-edge", keep_edge_, "Merge nothing: the hub loses what the edge lacks");
   resume.add_flag("--yes", yes_, "Delete keys, or stop another machine, without a question");
 }
 

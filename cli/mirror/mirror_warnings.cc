@@ -23,8 +23,8 @@ absl::string_view ConsequenceAtHub(const node::Anchor& anchor) {
     return "is uploaded by an edge, which puts back the keys that it still has; the hub has the "
            "only copy of the others";
   }
-  return "is uploaded by an edge, which undoes these changes wherever it has written or deleted "
-         "the key";
+  return "is uploaded by an edge, which undoes these changes for the keys that it has or has just "
+         "deleted, and adopts any other key, even one that it deleted hours ago";
 }
 
 }  // namespace

@@ -1,10 +1,18 @@
 #include "cli/mirror/offers.h"
 
+#include <cstdint>
+#include <memory>
+#include <string>
 #include <utility>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "absl/types/optional.h"
 #include "base/status_macros.h"
 #include "cli/terminal/text.h"
 
@@ -22,8 +30,12 @@ absl::StatusOr<node::Anchor> ReadAnchor(const std::string& prefix, Client& seria
 }
 
 // No prefix has a comma.
+std::string PrefixOfOffer(absl::string_view key) {
+  return std::string(absl::StripPrefix(key.substr(0, key.find(',')), node::kAnchorPrefix));
+}
+
 void AddOffer(absl::string_view key, absl::string_view value, Offers& offers) {
-  const std::string prefix(absl::StripPrefix(key.substr(0, key.find(',')), node::kAnchorPrefix));
+  const std::string prefix = PrefixOfOffer(key);
   uint64_t bytes = 0;
   if (key == node::BytesMaxKeyOf(prefix)) {
     if (absl::SimpleAtoi(value, &bytes)) offers.bytes_max[prefix] = bytes;
@@ -48,11 +60,29 @@ absl::StatusOr<Offers> ReadOffers(Client& client) {
   v1::ListRequest request;
   request.mutable_range()->set_prefix(std::string(node::kAnchorPrefix));
   Offers offers;
-  SLIP_RETURN_IF_ERROR(client.List(request, [&offers](const Client::Items& items) {
-    for (const auto& item : items) AddOffer(item.key(), item.value(), offers);
-    return absl::OkStatus();
-  }));
-  return offers;
+  while (true) {
+    // Values that were set aside may be many, so they are counted and passed over.
+    std::string aside;
+    const absl::Status listed = client.List(request, [&](const Client::Items& items) {
+      for (const auto& item : items) {
+        aside = PrefixOfOffer(item.key());
+        if (absl::StartsWith(item.key(), node::ReplacedAtHubPrefixOf(aside)))
+          return absl::CancelledError();
+        AddOffer(item.key(), item.value(), offers);
+        aside.clear();
+      }
+      return absl::OkStatus();
+    });
+    if (!absl::IsCancelled(listed) || aside.empty()) {
+      SLIP_RETURN_IF_ERROR(listed);
+      return offers;
+    }
+    v1::KeyRange range;
+    range.set_prefix(node::ReplacedAtHubPrefixOf(aside));
+    SLIP_ASSIGN_OR_RETURN(const v1::CountResponse counted, client.Count(range, kCountTimeout));
+    offers.replaced_counts[aside] = counted.count();
+    request.mutable_range()->set_from(storage::RangeOfPrefix(range.prefix()).end.value_or(""));
+  }
 }
 
 // A node catches up for a digest, but not for a list.

@@ -22,6 +22,7 @@ struct Offers {
   std::map<std::string, node::Anchor> anchors;
   std::map<std::string, node::Anchor> removed;  // The anchors that are switched off.
   std::map<std::string, uint64_t> bytes_max;
+  std::map<std::string, uint64_t> replaced_counts;  // Of the values that were set aside.
 };
 
 absl::StatusOr<std::unique_ptr<Client>> ConnectAt(v1::Level level, const Session& session);

@@ -4,12 +4,18 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/random/random.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "cli/mirror/confirm.h"
@@ -27,10 +33,20 @@ namespace {
 
 constexpr absl::Duration kOrderLife = absl::Hours(30 * 24);
 constexpr absl::Duration kNoticeableWait = absl::Seconds(10);
+constexpr absl::string_view kOfHistory =
+    "The edge fetches nothing of a history. If it uses a key again, the hub sets the earlier value "
+    "aside, and slipctl status tells.";
 
 // One stopped mirror of one machine.
 struct Stop {
   bool needs_side() const { return mirror.conflict_count() > 0 && !has_side; }
+  bool needs_consent() const { return mirror.doomed_key_count() > 0 && !has_consent; }
+  bool has_question() const { return needs_side() || needs_consent(); }
+  bool IsAnsweredBy(const ResumeWish& wish) const {
+    return (!needs_side() || wish.side != v1::MIRROR_SIDE_UNSPECIFIED) &&
+           (!needs_consent() || wish.consent == Consent::kGiven ||
+            wish.side == v1::MIRROR_SIDE_EDGE_ONLY);
+  }
   std::string InWords() const { return absl::StrCat(NameMirror(mirror), " at ", Escape(label)); }
 
   std::string name;
@@ -39,6 +55,7 @@ struct Stop {
   v1::MirrorStatus mirror;  // As it was last seen.
   bool is_away = false;
   bool has_side = false;          // Its order names one.
+  bool has_consent = false;       // Its order lets it delete keys.
   std::string last_problem = {};  // From before that order.
   bool is_over = false;
   bool has_failed = false;
@@ -107,15 +124,18 @@ std::string DescribeConsequences(const std::vector<Stop>& stops, v1::MirrorSide 
       absl::StrAppend(&text, text.empty() ? "" : " ", sentence, ListEdgeLabels(labels), ".");
   };
   add(downloads, "A download loses each key and value that the hub lacks, at ");
-  add(pruning, "The hub loses each key and value that an upload lacks at ");
+  add(pruning,
+      "The hub loses each key and value that an upload lacks, or has fetched beside keys of its "
+      "own, at ");
   add(rivals, "Another machine runs such an upload now, and will be stopped: ");
   return text;
 }
 
 // An order for an upload counts only once the anchor has its generation, so the anchor comes last.
-absl::Status Order(v1::MirrorSide side, uint64_t now_ms, Stop& stop, Client& client,
+absl::Status Order(const ResumeWish& wish, uint64_t now_ms, Stop& stop, Client& client,
                    Client& serial) {
-  stop.has_side = side != v1::MIRROR_SIDE_UNSPECIFIED;
+  stop.has_side = wish.side != v1::MIRROR_SIDE_UNSPECIFIED;
+  stop.has_consent = wish.consent == Consent::kGiven || wish.side == v1::MIRROR_SIDE_EDGE_ONLY;
   stop.last_problem = stop.mirror.problem();
   v1::MirrorOrder order;
   order.set_prefix(stop.mirror.prefix());
@@ -127,7 +147,8 @@ absl::Status Order(v1::MirrorSide side, uint64_t now_ms, Stop& stop, Client& cli
                   now_ms + absl::ToInt64Milliseconds(kOrderLife), client);
   };
   if (!stop.mirror.uploads()) return store();
-  order.set_side(side);
+  order.set_side(wish.side);
+  order.set_asks_first(!stop.has_consent && stop.mirror.can_ask());
   return ChangeAnchor(order.prefix(), serial, [&](const node::Anchor& anchor) {
     node::Anchor next = anchor;
     next.generation = {anchor.generation.count + 1, absl::Uniform<uint64_t>(absl::BitGen()) | 1};
@@ -163,10 +184,10 @@ absl::Status LookAtStops(std::vector<Stop>& stops, Client& client) {
     }
     const v1::MirrorStatus& mirror = stop.mirror;
     stop.has_failed = mirror.phase() == v1::MIRROR_PHASE_STOPPED && mirror.conflict_count() == 0 &&
-                      mirror.problem() != stop.last_problem &&
+                      mirror.doomed_key_count() == 0 && mirror.problem() != stop.last_problem &&
                       absl::StartsWith(mirror.problem(), "the resume has failed");
     stop.is_over = stop.has_failed || mirror.phase() == v1::MIRROR_PHASE_FOLLOWING;
-    if (stop.is_over || stop.is_away || stop.needs_side()) continue;
+    if (stop.is_over || stop.is_away || stop.has_question()) continue;
     status = absl::UnavailableError(
         absl::StrCat(stop.InWords(), " has not caught up; its order stays",
                      mirror.problem().empty() ? "" : ". It says: ", Escape(mirror.problem())));
@@ -189,11 +210,20 @@ void TellOfSlowEdges(const std::vector<Stop>& stops, Session& session) {
                 << DescribeDuration(longest) << " to reach " << ListEdgeLabels(labels) << "\n";
 }
 
+std::string NameConflicts(const v1::MirrorStatus& mirror) {
+  std::string text;
+  for (const std::string& key : mirror.conflicts())
+    absl::StrAppend(&text, text.empty() ? ": " : ", ", Quote(key));
+  const bool has_more = mirror.conflict_count() > static_cast<uint64_t>(mirror.conflicts_size());
+  return absl::StrCat(text, has_more && !text.empty() ? ", ..." : "");
+}
+
 absl::StatusOr<v1::MirrorSide> AskForSide(const std::vector<Stop>& stops, Session& session) {
   for (const Stop& stop : stops) {
     if (!stop.needs_side()) continue;
     session.error << "slipctl: " << stop.InWords() << " has other values than the hub for "
-                  << FormatCount(stop.mirror.conflict_count(), "key", "keys") << "\n";
+                  << FormatCount(stop.mirror.conflict_count(), "key", "keys")
+                  << NameConflicts(stop.mirror) << "\n";
   }
   if (!CanAsk())
     return UsageError(
@@ -207,7 +237,26 @@ absl::StatusOr<v1::MirrorSide> AskForSide(const std::vector<Stop>& stops, Sessio
   return absl::CancelledError("no side was named, so such an upload stays stopped");
 }
 
-absl::StatusOr<ExitCode> ReportStops(const std::vector<Stop>& stops, Session& session) {
+// Adds the answers to `wish`.
+absl::Status AskQuestions(const std::vector<Stop>& stops, ResumeWish& wish, Session& session) {
+  std::vector<std::string> deletions;
+  for (const Stop& stop : stops) {
+    if (stop.needs_consent()) deletions.push_back(DescribeDoomed(stop.mirror, Escape(stop.label)));
+  }
+  const bool needs_side =
+      std::any_of(stops.begin(), stops.end(), [](const Stop& each) { return each.needs_side(); });
+  if (needs_side && wish.side == v1::MIRROR_SIDE_UNSPECIFIED) {
+    SLIP_ASSIGN_OR_RETURN(wish.side, AskForSide(stops, session));
+  }
+  if (deletions.empty()) return absl::OkStatus();
+  SLIP_RETURN_IF_ERROR(Confirm(absl::StrJoin(deletions, " "), wish.consent, session));
+  wish.consent = Consent::kGiven;
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ExitCode> ReportStops(const std::vector<Stop>& stops, Client& client,
+                                     Session& session) {
+  SLIP_ASSIGN_OR_RETURN(const Offers offers, ReadCurrentOffers(client));
   Json all = Json::array();
   absl::Status status;
   for (const Stop& stop : stops) {
@@ -220,6 +269,13 @@ absl::StatusOr<ExitCode> ReportStops(const std::vector<Stop>& stops, Session& se
                                           : " gets its order if the edge is back within 30 days");
     if (stop.has_failed) status.Update(absl::FailedPreconditionError(said));
     if (session.format == OutputFormat::kTable) session.out << said << "\n";
+    if (stop.mirror.keeps() && session.format == OutputFormat::kTable)
+      session.out << Wrap(kOfHistory);
+    const auto replaced = offers.replaced_counts.find(stop.mirror.prefix());
+    if (replaced == offers.replaced_counts.end()) continue;
+    json["replaced_key_count"] = replaced->second;
+    if (session.format == OutputFormat::kTable)
+      session.out << Wrap(DescribeReplaced(replaced->first, replaced->second));
   }
   if (session.format == OutputFormat::kJson) session.out << Line({{"orders", all}});
   SLIP_RETURN_IF_ERROR(status);
@@ -239,17 +295,17 @@ absl::StatusOr<ExitCode> ResumeEdges(const ResumeWish& wish, Session& session) {
   if (const std::string said = DescribeConsequences(stops, wish.side, fleet); !said.empty())
     SLIP_RETURN_IF_ERROR(Confirm(said, wish.consent, session));
   TellOfSlowEdges(stops, session);
-  for (v1::MirrorSide side = wish.side;;) {
+  for (ResumeWish answered = wish;;) {
     for (Stop& stop : stops) {
-      if (!stop.is_over && (side != v1::MIRROR_SIDE_UNSPECIFIED || !stop.needs_side()))
-        SLIP_RETURN_IF_ERROR(Order(side, fleet.clock_ms(), stop, *client, *serial));
+      // An earlier command may have left a question, which comes after the other orders.
+      if (!stop.is_over && stop.IsAnsweredBy(answered))
+        SLIP_RETURN_IF_ERROR(Order(answered, fleet.clock_ms(), stop, *client, *serial));
     }
     SLIP_RETURN_IF_ERROR(Poll(deadline, session, [&] { return LookAtStops(stops, *client); }));
-    if (std::none_of(stops.begin(), stops.end(), [](const Stop& s) { return s.needs_side(); }))
-      break;
-    SLIP_ASSIGN_OR_RETURN(side, AskForSide(stops, session));
+    if (std::none_of(stops.begin(), stops.end(), [](const Stop& s) { return s.has_question(); }))
+      return ReportStops(stops, *client, session);
+    SLIP_RETURN_IF_ERROR(AskQuestions(stops, answered, session));
   }
-  return ReportStops(stops, session);
 }
 
 }  // namespace slipstream::cli

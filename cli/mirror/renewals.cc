@@ -11,21 +11,16 @@
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
 #include "cli/mirror/offers.h"
+#include "cli/report/fleet_report.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/text.h"
+#include "node/mirror/anchor.h"
 
 namespace slipstream::cli {
 namespace {
 
 using Certificates = std::vector<const node::Certificate*>;  // The newest first.
 using ByName = std::map<std::string, Certificates>;
-
-bool IsOfEdge(const node::Identity& identity) {
-  const auto& grants = identity.grants.list();
-  return std::any_of(grants.begin(), grants.end(), [](const node::Grant& grant) {
-    return absl::StartsWith(grant.prefix, node::kAnchorPrefix);
-  });
-}
 
 absl::StatusOr<ByName> FindEdgeCertificates(const std::vector<node::Certificate>& living,
                                             const std::vector<std::string>& names) {
@@ -66,7 +61,38 @@ Certificates ChooseRenewed(const Certificates& certificates,
   return chosen;
 }
 
+// Returns the edges of `edges` that were last seen with a key outside `renewed_key_ids`.
+std::vector<std::string> FindMissed(const v1::ListEdgesResponse& fleet, const ByName& edges,
+                                    const std::set<std::string>& renewed_key_ids) {
+  std::vector<std::string> labels;
+  for (int index = 0; index < fleet.edges_size(); ++index) {
+    const v1::EdgeStatus& edge = fleet.edges(index);
+    const std::string& key_id = edge.report().certificate_key_id();
+    if (edges.contains(edge.name()) && !key_id.empty() && !renewed_key_ids.contains(key_id))
+      labels.push_back(LabelOfEdge(fleet, index));
+  }
+  return labels;
+}
+
+absl::Status PublishAuthority(const AuthorityDirectory& authority, Client& hub, Session& session) {
+  if (authority.stage() == AuthorityDirectory::Stage::kAlone) return absl::OkStatus();
+  const node::Certificate& newest = authority.newest();
+  const node::NextAuthority next{newest.key_id(), newest.ToPem() + authority.EndorseNewest()};
+  SLIP_RETURN_IF_ERROR(PutKey(std::string(node::kNextAuthorityKey), ToString(next),
+                              absl::ToUnixMillis(newest.expires_at()), hub));
+  if (session.format == OutputFormat::kTable)
+    session.out << "published the new authority " << newest.SubjectInWords() << "\n";
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+bool IsOfEdge(const node::Identity& identity) {
+  const auto& grants = identity.grants.list();
+  return std::any_of(grants.begin(), grants.end(), [](const node::Grant& grant) {
+    return absl::StartsWith(grant.prefix, node::kAnchorPrefix);
+  });
+}
 
 absl::StatusOr<ExitCode> PublishRenewals(const AuthorityDirectory& authority,
                                          const std::vector<std::string>& names,
@@ -80,6 +106,8 @@ absl::StatusOr<ExitCode> PublishRenewals(const AuthorityDirectory& authority,
   for (const v1::EdgeStatus& edge : fleet.edges())
     used_key_ids.insert(edge.report().certificate_key_id());
 
+  SLIP_RETURN_IF_ERROR(PublishAuthority(authority, *hub, session));
+  std::set<std::string> renewed_key_ids;
   Json all = Json::array();
   for (const auto& [name, certificates] : edges) {
     for (const node::Certificate* const earlier : ChooseRenewed(certificates, used_key_ids)) {
@@ -88,6 +116,7 @@ absl::StatusOr<ExitCode> PublishRenewals(const AuthorityDirectory& authority,
       const int64_t end_ms = absl::ToUnixMillis(made.expires_at());
       SLIP_RETURN_IF_ERROR(
           PutKey(node::RenewalKeyOf(name, made.key_id()), made.ToPem(), end_ms, *hub));
+      renewed_key_ids.insert(made.key_id());
       all.push_back({{"name", name}, {"serial", made.serial()}, {"expires_at_ms", end_ms}});
       if (session.format == OutputFormat::kTable)
         session.out << "published a certificate for " << name << ", until " << made.LastDay()
@@ -98,7 +127,12 @@ absl::StatusOr<ExitCode> PublishRenewals(const AuthorityDirectory& authority,
       << (session.format == OutputFormat::kJson
               ? Line({{"published", all}})
               : "Each edge takes its own at its next check-in; one of version 0.4.0 cannot.\n");
-  return ExitCode::kOk;
+  const std::vector<std::string> missed = FindMissed(fleet, edges, renewed_key_ids);
+  if (missed.empty()) return ExitCode::kOk;
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the certificate in use is NOT renewed at ", ListEdgeLabels(missed),
+      ", as it has ended, is revoked, or has other grants than the newest of that name\nhint: copy "
+      "the newest directory there before the old certificate ends"));
 }
 
 }  // namespace slipstream::cli

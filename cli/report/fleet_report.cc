@@ -111,6 +111,12 @@ void AddEdgeCertificates(const v1::ListEdgesResponse& fleet, std::vector<std::st
       fleet, [&](const auto& edge) { return ends_by(edge, now_ms); },
       "The certificate has ended at ",
       ". Copy a new one there, or retire it with slipctl mirror remove --edge.", tasks);
+  const auto own_ends_soon = [soon_ms](const v1::EdgeStatus& edge) {
+    const uint64_t end_ms = edge.report().node_certificate_expires_at_ms();
+    return end_ms != 0 && end_ms <= soon_ms;
+  };
+  AddSome(fleet, own_ends_soon, "The certificate in --tls-dir ends soon or has ended at ",
+          ". Renew it with the edge's own authority, and copy it there.", tasks);
 }
 
 }  // namespace
@@ -192,6 +198,15 @@ void ExamineFleet(const v1::ListEdgesResponse& fleet, Health& health) {
   };
   AddSome(fleet, has_expired_keys, "Keys have expired before their upload at ",
           ". With slipctl mirror add --keep the hub gets such keys too.", health.remarks);
+  const auto keeps_undoing = [](const v1::EdgeStatus& edge) {
+    const auto& mirrors = edge.report().mirrors();
+    return edge.connected() && std::any_of(mirrors.begin(), mirrors.end(),
+                                           [](const auto& each) { return each.keeps_undoing(); });
+  };
+  AddSome(fleet, keeps_undoing, "Writes of the hub's clients in an upload are undone by ",
+          ". Change such keys at the edge. To consume them, acknowledge them in a downloaded "
+          "prefix, and let the edge delete them.",
+          health.remarks);
   AddSome(
       fleet, [](const v1::EdgeStatus& edge) { return !edge.connected(); },
       "The hub does not hear from ",

@@ -1,7 +1,9 @@
 #include "cli/report/health.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -366,6 +368,14 @@ void AddMirrors(const v1::StatusResponse& status, std::vector<std::string>& task
   }
 }
 
+void AddReplaced(const std::map<std::string, uint64_t>& counts, std::vector<std::string>& tasks) {
+  constexpr size_t kNamedMax = 5;
+  size_t named_count = 0;
+  for (const auto& [prefix, count] : counts) {
+    if (count > 0 && ++named_count <= kNamedMax) tasks.push_back(DescribeReplaced(prefix, count));
+  }
+}
+
 }  // namespace
 
 Health Examine(NodeAnswers answers) {
@@ -396,6 +406,7 @@ Health Examine(NodeAnswers answers) {
   AddDifference(answers, verdict, health.tasks);
   if (answers.fleet.ok()) {
     ExamineFleet(*answers.fleet, health);
+    AddReplaced(answers.replaced_counts, health.tasks);
   } else if (health.tasks.empty() && !absl::IsUnimplemented(answers.fleet.status())) {
     health.tasks.push_back(absl::StrCat("Whether an edge needs attention could not be found out: ",
                                         answers.fleet.status().message(), "."));

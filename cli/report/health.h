@@ -2,6 +2,8 @@
 #ifndef SLIPSTREAM_CLI_REPORT_HEALTH_H_
 #define SLIPSTREAM_CLI_REPORT_HEALTH_H_
 
+#include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -16,6 +18,7 @@ struct NodeAnswers {
   v1::RootResponse roots;         // The last answer,
   v1::RootResponse roots_before;  // and the one before it, if it was asked twice.
   absl::StatusOr<v1::ListEdgesResponse> fleet = v1::ListEdgesResponse();
+  std::map<std::string, uint64_t> replaced_counts = {};  // As in Offers.
 };
 
 struct Health {

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
+#include "node/mirror/prefixes.h"
 
 namespace slipstream::cli {
 namespace {
@@ -38,7 +39,7 @@ std::string NameMirror(const v1::MirrorStatus& mirror) {
 std::string DescribeMirror(const v1::MirrorStatus& mirror, uint64_t clock_ms) {
   const std::string phase = MirrorPhaseName(mirror.phase());
   if (mirror.waiting_key_count() > 0) {
-    return absl::StrCat(phase, "; ",
+    return absl::StrCat(phase, mirror.has_more_waiting() ? "; at least " : "; ",
                         FormatCount(mirror.waiting_key_count(), "key waits", "keys wait"),
                         ", since ", TimeBetween(mirror.waiting_since_ms(), clock_ms), " ago");
   }
@@ -46,6 +47,20 @@ std::string DescribeMirror(const v1::MirrorStatus& mirror, uint64_t clock_ms) {
     return phase + "; nothing waits";
   if (mirror.agreed_at_ms() == 0) return phase + "; it has never agreed";
   return absl::StrCat(phase, "; it agreed ", TimeBetween(mirror.agreed_at_ms(), clock_ms), " ago");
+}
+
+std::string DescribeDoomed(const v1::MirrorStatus& mirror, absl::string_view edge) {
+  return absl::StrCat("The hub once had ", FormatCount(mirror.doomed_key_count(), "key", "keys"),
+                      " in ", Quote(mirror.prefix()), " that it has deleted since. The resume ",
+                      "deletes these at ", edge, " too, which keeps a copy.");
+}
+
+std::string DescribeReplaced(const std::string& prefix, uint64_t count) {
+  return absl::StrCat("The upload of ", Quote(prefix), " has set aside ",
+                      FormatCount(count, "value that it has", "values that it has"),
+                      " replaced after a resume. See them with slipctl scan ",
+                      Quote(node::ReplacedAtHubPrefixOf(prefix)),
+                      " at the hub, and delete them when you have taken what you need.");
 }
 
 std::string MirrorTask(const v1::MirrorStatus& mirror) {
@@ -67,6 +82,7 @@ Json MirrorsJson(const google::protobuf::RepeatedPtrField<v1::MirrorStatus>& mir
     json["phase"] = MirrorPhaseName(mirror.phase());
     json["problem"] = mirror.problem();
     json["waiting_key_count"] = mirror.waiting_key_count();
+    if (mirror.has_more_waiting()) json["has_more_waiting"] = true;
     json["waiting_since_ms"] = mirror.waiting_since_ms();
     json["agreed_at_ms"] = mirror.agreed_at_ms();
     json["copied_key_count"] = mirror.copied_key_count();

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/strings/string_view.h"
 #include "cli/terminal/json.h"
 #include "slipstream/v1/admin.pb.h"
 
@@ -14,6 +15,12 @@ namespace slipstream::cli {
 std::string NameMirror(const v1::MirrorStatus& mirror);
 // Says how far it is, and what waits since when. `clock_ms` is of its node.
 std::string DescribeMirror(const v1::MirrorStatus& mirror, uint64_t clock_ms);
+
+// Says which keys the resume of a stopped upload would delete at `edge`.
+std::string DescribeDoomed(const v1::MirrorStatus& mirror, absl::string_view edge);
+
+// Says where the hub keeps the `count` values that have lost their place in an upload.
+std::string DescribeReplaced(const std::string& prefix, uint64_t count);
 // Says what holds it up, and what to do; empty if nothing does.
 std::string MirrorTask(const v1::MirrorStatus& mirror);
 Json MirrorsJson(const google::protobuf::RepeatedPtrField<v1::MirrorStatus>& mirrors);

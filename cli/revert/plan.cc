@@ -1,16 +1,24 @@
 #include "cli/revert/plan.h"
 
+#include <cstdint>
 #include <optional>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "base/status_macros.h"
 #include "cli/revert/lock_rule.h"
 #include "cli/sessions/session_records.h"
 #include "cli/sessions/session_sorter.h"
 #include "cli/transfer/item_json.h"
 #include "node/mirror/anchor.h"
+#include "node/mirror/prefixes.h"
 
 namespace slipstream::cli {
 namespace {
@@ -109,6 +117,7 @@ class Planner {
     if (Spares(saved[kSavedValue], plan_.saved_locks)) saved = {};
     const bool stays = scope_.is_missing_only ? HasUnhiddenValue(live) || !HasUnhiddenValue(saved)
                                               : absl::c_equal(saved, live, IsSameItem);
+    if (!stays && SparesUpload(saved[kSavedValue], live[kSavedValue])) return absl::OkStatus();
     bool is_begun = false;
     for (const SessionRecord record : kSessionRecords) {
       if (stays && saved[record].has_value() && live[record].has_value()) ++plan_.equal_count;
@@ -127,6 +136,22 @@ class Planner {
     if (node::IsKeptByMirrors(item->key(), item->value())) return true;
     if (scope_.includes_locks || !locks_.IsLock(*item)) return false;
     locks.Add(item->key());
+    return true;
+  }
+
+  // Returns whether a key that differs stays as its edge has it, and notes it.
+  bool SparesUpload(const std::optional<Item>& saved, const std::optional<Item>& live) {
+    if (!saved.has_value() && !live.has_value()) return false;
+    const std::string& key = live.has_value() ? live->key() : saved->key();
+    // What an upload has set aside begins with the key of its anchor.
+    const absl::string_view name = absl::StripPrefix(key, node::kAnchorPrefix);
+    // Uploads do not overlap, so only the last one up to a key can have it.
+    auto upload = scope_.spared_uploads.upper_bound(std::string(name));
+    if (upload == scope_.spared_uploads.begin()) return false;
+    const auto& [prefix, keeps] = *--upload;
+    const bool is_aside = absl::StartsWith(key, node::ReplacedAtHubPrefixOf(prefix));
+    if (!is_aside && (!absl::StartsWith(key, prefix) || (keeps && !live.has_value()))) return false;
+    plan_.uploaded.Add(key);
     return true;
   }
 

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,9 @@ struct RevertScope {
   bool is_missing_only = false;  // Keys that the node has stay as they are.
   bool includes_locks = false;   // Keys that look like locks are reverted like all others.
   bool covers_sessions = false;  // A key is reverted together with its further records.
+  // The prefixes that edges upload and that are spared, with whether the hub keeps their history.
+  // Of a history only the missing keys come back.
+  std::map<std::string, bool> spared_uploads = {};
 };
 
 struct RevertPlan {
@@ -43,6 +47,7 @@ struct RevertPlan {
   uint64_t expired_count = 0;  // Keys of the snapshot that have expired, and count as absent.
   KeyTally held_locks;         // They stay, as a second holder could take a lock that was changed.
   KeyTally saved_locks;  // They count as absent, as no holder would release one that came back.
+  KeyTally uploaded;     // They differ, and stay as their edges have them.
 };
 
 // Compares `snapshot`, the keys of the scope in byte order, with what `node` has, and adds a change

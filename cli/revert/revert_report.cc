@@ -92,6 +92,11 @@ std::string RevertPlanText(const RevertReport& report) {
                     FormatCount(plan.saved_locks.count, "lock", "locks"),
                     " of the snapshot: ", Examples(plan.saved_locks), "\n");
   }
+  if (plan.uploaded.count > 0) {
+    absl::StrAppend(&text, "\nIt leaves alone ", Keys(plan.uploaded.count),
+                    " that edges upload, unless --prefix names them: ", Examples(plan.uploaded),
+                    "\n");
+  }
   return text;
 }
 
@@ -135,6 +140,7 @@ Json RevertJson(const RevertReport& report) {
   json["expired"] = report.plan.expired_count + (outcome.has_value() ? outcome->expired_count : 0);
   json["held_locks"] = report.plan.held_locks.count;
   json["saved_locks"] = report.plan.saved_locks.count;
+  if (report.plan.uploaded.count > 0) json["uploaded"] = report.plan.uploaded.count;
   if (outcome.has_value()) {
     json["changed_meanwhile"] = outcome->changed_meanwhile.count;
     json["superseded"] = outcome->superseded_count;

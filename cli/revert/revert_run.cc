@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "cli/mirror/offers.h"
 #include "cli/offline/snapshot_keys.h"
 #include "cli/revert/change.h"
 #include "cli/revert/change_writer.h"
@@ -154,9 +155,21 @@ class RevertRun {
       }
     }
     mirror_warnings_ = MirrorWarnings::Read(node_.client().endpoint(), session_);
+    SLIP_RETURN_IF_ERROR(FindSparedUploads());
     Progress progress(session_.error, "compared");
-    SLIP_ASSIGN_OR_RETURN(report_.plan, MakeRevertPlan(options_.scope, *keys, node_, queue_,
+    SLIP_ASSIGN_OR_RETURN(report_.plan, MakeRevertPlan(report_.scope, *keys, node_, queue_,
                                                        mirror_warnings_, progress));
+    return absl::OkStatus();
+  }
+
+  // An edge owns its upload. It would adopt the keys that it has deleted since the snapshot.
+  absl::Status FindSparedUploads() {
+    if (!IsAllKeys(options_.scope.range)) return absl::OkStatus();
+    SLIP_ASSIGN_OR_RETURN(const Offers offers, ReadOffers(node_.client()));
+    for (const auto& [prefix, anchor] : offers.anchors) {
+      if (anchor.direction == node::MirrorDirection::kUpload)
+        report_.scope.spared_uploads[prefix] = anchor.keeps;
+    }
     return absl::OkStatus();
   }
 

@@ -635,6 +635,24 @@ tests:
               summary: "slipstream has edges with a full disk, a wrong clock or damaged keys: 1"
               runbook: docs/operating.md#slipstreamedgetroubled
 
+  - name: an edge is away for three days, and comes back
+    interval: 1m
+    input_series:
+      - series: 'slipstream_edges_oldest_seen_timestamp_seconds{job="slipstream", instance="a"}'
+        values: -258900x9 600x5
+    alert_rule_test:
+      - alertname: SlipstreamEdgeAway
+        eval_time: 4m
+      - alertname: SlipstreamEdgeAway
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: slipstream}
+            exp_annotations:
+              summary: "an edge of slipstream has been away for three days"
+              runbook: docs/operating.md#slipstreamedgeaway
+      - alertname: SlipstreamEdgeAway
+        eval_time: 12m
+
   - name: the certificate of an edge expires within 30 days, until it is renewed
     interval: 1m
     input_series:

@@ -227,7 +227,15 @@ groups:
           summary: "{{ $labels.job }} has stopped edges: {{ $value }}"
           runbook: docs/operating.md#slipstreamedgestopped
 
-      # An edge that is away is not counted: it may be switched off.
+      # A shop may be switched off for a weekend.
+      - alert: SlipstreamEdgeAway
+        expr: time() - max by (job) (slipstream_edges_oldest_seen_timestamp_seconds) > 3 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "an edge of {{ $labels.job }} has been away for three days"
+          runbook: docs/operating.md#slipstreamedgeaway
+
       - alert: SlipstreamEdgeBehind
         expr: >-
           max by (job) (sum without (state) (slipstream_edges{state=~"held_up|behind"})) > 0

@@ -420,6 +420,9 @@ void AddFleetMetrics(const Serving& serving, MetricsText& text) {
                   "When the first certificate of an edge ends.");
   if (counts.first_certificate_end_ms != 0)
     text.Add(absl::FromUnixMillis(static_cast<int64_t>(counts.first_certificate_end_ms)));
+  text.BeginGauge("slipstream_edges_oldest_seen_timestamp_seconds",
+                  "When the edge that has been away longest was last heard.");
+  if (is_hub) text.Add(absl::FromUnixMillis(static_cast<int64_t>(counts.first_seen_at_ms)));
 }
 
 void AddRedisMetrics(const Serving& serving, MetricsText& text) {

@@ -51,6 +51,7 @@ class ServedCall {
   Method method() const { return method_; }
   // Empty without certificates.
   const std::string& caller_name() const { return caller_.name; }
+  Role role() const { return caller_.role; }
   const Grants& grants() const { return caller_.grants; }
   CallGate::Ticket& ticket() { return ticket_; }
   // Says that the call holds several operations, for the metrics.

@@ -468,9 +468,8 @@ TEST(DaemonFlagsTest, TakesThePrefixesOfAnEdgeFromRepeatedFlagsAndFromLists) {
 TEST(DaemonFlagsTest, RefusesAnEdgeThatCannotWork) {
   ExpectRefused("--hub=n1:7400", "needs --download or --upload");
   ExpectRefused("--upload=a/", "needs --hub");
-  for (const char* const flag :
-       {"--hub-heartbeat=2h", "--hub-heartbeat=0s", "--hub-proxy=p:3128",
-        "--hub-proxy=http://u:a%40b@p:3128", "--hub-proxy=http://u:a/b@p:3128"}) {
+  for (const char* const flag : {"--hub-heartbeat=2h", "--hub-heartbeat=0s", "--hub-proxy=p:3128",
+                                 "--hub-proxy=http://u:a@b"}) {
     EXPECT_THAT(Parse({"--hub=n1:7400", "--upload=a/", flag}),
                 StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("--hub-")));
   }

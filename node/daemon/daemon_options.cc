@@ -348,11 +348,6 @@ absl::Status SetHubLink(const FlagTexts& texts, EdgeOptions& edge) {
       !ParseEndpoint(authority.substr(authority.rfind('@') + 1)).ok()) {
     return Invalid("--hub-proxy", "must be http://HOST:PORT or http://USER:PASSWORD@HOST:PORT");
   }
-  const absl::string_view login = authority.substr(0, authority.rfind('@'));
-  if (login.find_first_of("@/#?") != login.npos || login.find("%40") != login.npos) {
-    return Invalid("--hub-proxy",
-                   "its user and password can have no @; write / # ? as %2F %23 %3F");
-  }
   return absl::OkStatus();
 }
 

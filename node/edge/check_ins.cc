@@ -1,8 +1,15 @@
 #include "node/edge/check_ins.h"
 
 #include <algorithm>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "base/program_version.h"
 #include "node/edge/hub_certificate.h"
 #include "node/edge/mirror_status.h"
@@ -12,6 +19,23 @@ namespace slipstream::node {
 namespace {
 
 constexpr absl::Duration kClockLeapMin = absl::Seconds(30);
+constexpr int kReportedAuthoritiesMax = 8;
+
+v1::EdgeReport DescribeCredentials(const Credentials& own) {
+  v1::EdgeReport report;
+  report.set_certificate_expires_at_ms(absl::ToUnixMillis(own.first_to_end().expires_at()));
+  report.set_certificate_key_id(own.certificate().key_id());
+  std::multimap<absl::Time, std::string, std::greater<>> key_ids;
+  for (const Certificate& each : own.trust().authorities()) {
+    key_ids.emplace(each.begins_at(), each.key_id());
+    if (own.certificate().IsMadeBy(each)) report.set_issuer_key_id(each.key_id());
+  }
+  for (const auto& [begin, key_id] : key_ids) {
+    if (report.authority_key_ids_size() < kReportedAuthoritiesMax)
+      report.add_authority_key_ids(key_id);
+  }
+  return report;
+}
 
 }  // namespace
 
@@ -58,7 +82,7 @@ void CheckIns::Leave(const std::vector<MirrorReport>& mirrors, std::function<voi
   call_->CheckIn(std::move(request), [done = std::move(done)](const auto&) { done(); });
 }
 
-v1::CheckInRequest CheckIns::Describe(const std::vector<MirrorReport>& mirrors) const {
+v1::CheckInRequest CheckIns::Describe(const std::vector<MirrorReport>& mirrors) {
   const absl::Time now = WallNow();
   v1::CheckInRequest request = CheckInOf(parts_.name, mirrors, now);
   v1::EdgeReport& report = *request.mutable_report();
@@ -68,8 +92,8 @@ v1::CheckInRequest CheckIns::Describe(const std::vector<MirrorReport>& mirrors) 
   if (options_.certificate == nullptr) return request;
   // There is a connection, so it was opened.
   const std::shared_ptr<const Credentials> own = options_.certificate->security()->credentials();
-  report.set_certificate_expires_at_ms(absl::ToUnixMillis(own->first_to_end().expires_at()));
-  report.set_certificate_key_id(own->certificate().key_id());
+  if (std::exchange(credentials_, own) != own) of_credentials_ = DescribeCredentials(*own);
+  report.MergeFrom(of_credentials_);
   return request;
 }
 
@@ -111,9 +135,9 @@ void CheckIns::Take(const absl::StatusOr<v1::CheckInResponse>& response) {
   if (!response.ok()) return;
   for (const v1::MirrorOrder& order : response->orders()) parts_.obey(order);
   if (options_.certificate == nullptr) return;
-  renewal_error_ = response->certificate().empty()
-                       ? options_.certificate->Save()
-                       : options_.certificate->TakeRenewal(response->certificate(), WallNow());
+  const HandedOver offer{response->certificate(), response->authority()};
+  renewal_error_ = offer == HandedOver() ? options_.certificate->Save()
+                                         : options_.certificate->Take(offer, WallNow());
 }
 
 }  // namespace slipstream::node

@@ -16,6 +16,7 @@
 #include "node/edge/restless_roots.h"
 #include "node/mirror/callbacks.h"
 #include "node/mirror/mirror_state.h"
+#include "node/tls/credentials.h"
 #include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::node {
@@ -44,7 +45,7 @@ class CheckIns {
   const absl::Status& renewal_error() const { return renewal_error_; }
 
  private:
-  v1::CheckInRequest Describe(const std::vector<MirrorReport>& mirrors) const;
+  v1::CheckInRequest Describe(const std::vector<MirrorReport>& mirrors);
   absl::Duration IntervalFor(const std::vector<MirrorReport>& mirrors) const;
   bool HasNews(const v1::CheckInRequest& request) const;
   void Take(const absl::StatusOr<v1::CheckInResponse>& response);
@@ -61,6 +62,8 @@ class CheckIns {
   bool was_busy_ = false;    // At the last look.
   bool is_hub_old_ = false;  // The node of `connection_` is of version 0.4.0.
   absl::Status renewal_error_;
+  std::shared_ptr<const Credentials> credentials_;  // At the last look,
+  v1::EdgeReport of_credentials_;                   // and what a report says of them.
 };
 
 }  // namespace slipstream::node

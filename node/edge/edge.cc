@@ -22,6 +22,8 @@ namespace {
 
 // How often it looks whether there is news for the hub, or the first download is complete.
 constexpr absl::Duration kEdgeLookPeriod = absl::Milliseconds(500);
+// The member that runs an upload holds the floor for all.
+constexpr base::Hlc kNoHold = ~base::Hlc{0};
 
 absl::Status WhyNotCompared(const EdgeOptions& options, absl::string_view prefix) {
   for (const MirroredPrefix& each : options.prefixes) {
@@ -66,9 +68,13 @@ Edge::Edge(const EdgeOptions& options, Parts parts) : options_(options), parts_(
     callbacks_.emplace(parts_.loop);
     own_side_ = OpenEdge();
     for (const MirroredPrefix& each : options_.prefixes) {
-      if (each.uploads()) continue;
-      ++awaited_count_;
-      AwaitDownload(each);
+      if (!each.uploads()) {
+        ++awaited_count_;
+        AwaitDownload(each);
+      } else if (options_.hub.empty()) {
+        own_side_->SetHold(each.range(), {.tombstones_after = kNoHold});
+        SpareUpload(each);
+      }
     }
     if (options_.hub.empty()) return;
     dialer_ = std::make_unique<HubDialer>(&options_, rng.Fork());
@@ -174,10 +180,10 @@ void Edge::Compare(const std::string& prefix, absl::Duration timeout,
   });
 }
 
-absl::Status Edge::Resume(absl::string_view prefix, ResumeSide side) {
+absl::Status Edge::Resume(absl::string_view prefix, const ResumeOrder& order) {
   return parts_.loop->RunNow([&] {
     for (const std::unique_ptr<Mirror>& mirror : mirrors_) {
-      if (mirror->mirrored().prefix == prefix) return mirror->Resume({.side = side});
+      if (mirror->mirrored().prefix == prefix) return mirror->Resume(order);
     }
     return NoMirrorError(prefix);
   });
@@ -227,6 +233,20 @@ void Edge::AwaitDownload(const MirroredPrefix& mirrored) {
                   callbacks_->OnOutcome(take));
 }
 
+// The member that runs the upload may be off, and must then find the values at the others.
+void Edge::SpareUpload(const MirroredPrefix& mirrored) {
+  const auto take = [this, &mirrored](const absl::StatusOr<std::vector<MaybeContent>>& read) {
+    if (read.ok()) {
+      const Pairing pairing =
+          ParsePairing(read->front().value_or(KeyContent()).value).value_or(Pairing());
+      own_side_->SetHold(mirrored.range(), {kNoHold, pairing.copied_hlc, pairing.anchor.keeps});
+    }
+    callbacks_->After(MirrorOptions().tick(), [this, &mirrored] { SpareUpload(mirrored); });
+  };
+  own_side_->Read({PairingKeyOf(mirrored.prefix)}, gossip::Level::kOne,
+                  callbacks_->OnOutcome(take));
+}
+
 void Edge::CheckIn() {
   if (has_left_) return;
   callbacks_->After(kEdgeLookPeriod, [this] { CheckIn(); });
@@ -248,8 +268,10 @@ void Edge::Obey(const v1::MirrorOrder& order) {
     // A hub node that lags may hand over an order again that has failed.
     const std::string text = order.SerializeAsString();
     if (std::exchange(obeyed_[order.prefix()], text) == text) continue;
-    SLIP_CHECK_OK(mirror->Resume(
-        {SideOf(order), Generation{order.generation_count(), order.generation_tag()}}));
+    SLIP_CHECK_OK(
+        mirror->Resume({.side = SideOf(order),
+                        .expected = Generation{order.generation_count(), order.generation_tag()},
+                        .asks_first = order.asks_first()}));
   }
 }
 

@@ -72,7 +72,7 @@ class Edge final : private MirrorHost {
   void Compare(const std::string& prefix, absl::Duration timeout,
                MirrorSide::Reply<MirrorRoots> reply);
   // As Mirror::Resume.
-  absl::Status Resume(absl::string_view prefix, ResumeSide side);
+  absl::Status Resume(absl::string_view prefix, const ResumeOrder& order);
 
   // Cuts the link to the hub, or mends it. For the demo and for benchmarks.
   void SetLink(Link link);
@@ -89,6 +89,7 @@ class Edge final : private MirrorHost {
 
   std::vector<MirrorReport> GatherReports() const;
   void AwaitDownload(const MirroredPrefix& mirrored);
+  void SpareUpload(const MirroredPrefix& mirrored);
   void CheckIn();
   void Obey(const v1::MirrorOrder& order);
 
@@ -101,7 +102,7 @@ class Edge final : private MirrorHost {
   const EdgeOptions options_;
   Parts parts_;
   absl::optional<Callbacks> callbacks_;
-  std::unique_ptr<MirrorSide> own_side_;
+  std::unique_ptr<EdgeSide> own_side_;
   Link link_ = Link::kUp;
   bool has_left_ = false;
   std::unique_ptr<HubDialer> dialer_;

@@ -1,6 +1,7 @@
 #include "node/edge/fleet.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -68,15 +69,24 @@ absl::Status Fleet::CheckIn(const v1::CheckInRequest& request,
   }
   const std::string id = GuestIdOf(status);
   absl::MutexLock lock(&mutex_);
-  if (guests_.size() >= options_.edges_max && !guests_.contains(id)) {
-    return base::WithReason(absl::ResourceExhaustedError(absl::StrCat(
-                                "the node has ", options_.edges_max, " edges already")),
-                            base::kReasonTooBusy);
-  }
+  if (!guests_.contains(id)) SLIP_RETURN_IF_ERROR(CheckRoom(request.name()));
   if (!std::exchange(is_sweeping_, true))
     loop_.RunAfter(options_.sweep_period, [this] { Sweep(); });
   guests_[id] = std::move(guest);
   return absl::OkStatus();
+}
+
+absl::Status Fleet::CheckRoom(const std::string& name) const {
+  const auto refuse = [](size_t count, absl::string_view what) {
+    return base::WithReason(
+        absl::ResourceExhaustedError(absl::StrCat("the node has ", count, " ", what, " already")),
+        base::kReasonTooBusy);
+  };
+  if (guests_.size() >= options_.edges_max) return refuse(options_.edges_max, "edges");
+  // An id is the name, a slash and more. A zero follows the slash in ASCII.
+  const auto count = static_cast<size_t>(
+      std::distance(guests_.lower_bound(name + "/"), guests_.lower_bound(name + "0")));
+  return count < options_.machines_max ? absl::OkStatus() : refuse(count, "edges with this name");
 }
 
 absl::StatusOr<v1::ListEdgesResponse> Fleet::List() {
@@ -121,9 +131,12 @@ void Fleet::Recount() {
                              edge.clock_error_ms() != 0)) {
       ++counts.troubled_count;
     }
-    const uint64_t end_ms = edge.certificate_expires_at_ms();
-    uint64_t& first_ms = counts.first_certificate_end_ms;
-    if (end_ms != 0 && (first_ms == 0 || end_ms < first_ms)) first_ms = end_ms;
+    const auto lower = [](uint64_t& first_ms, uint64_t time_ms) {
+      if (time_ms != 0 && (first_ms == 0 || time_ms < first_ms)) first_ms = time_ms;
+    };
+    lower(counts.first_certificate_end_ms, edge.certificate_expires_at_ms());
+    lower(counts.first_certificate_end_ms, report.node_certificate_expires_at_ms());
+    lower(counts.first_seen_at_ms, edge.seen_at_ms());
   }
   absl::MutexLock lock(&mutex_);
   counts_ = std::move(counts);

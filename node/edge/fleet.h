@@ -27,6 +27,7 @@ namespace slipstream::node {
 
 struct FleetOptions {
   size_t edges_max = 10'000;                        // That check in at this node.
+  size_t machines_max = 2'000;                      // Of those, with one name.
   absl::optional<absl::Duration> silence_max = {};  // In place of SilenceMaxOf.
   absl::Duration sweep_period = absl::Milliseconds(500);
 };
@@ -36,6 +37,7 @@ struct FleetCounts {
   std::map<v1::EdgeState, uint64_t> by_state;  // Empty for a node that knows no edge.
   uint64_t troubled_count = 0;  // Connected, with a full disk, a wrong clock or damaged keys.
   uint64_t first_certificate_end_ms = 0;
+  uint64_t first_seen_at_ms = 0;  // The earliest of their last check-ins.
 };
 
 // Thread-safe.
@@ -65,6 +67,7 @@ class Fleet {
     bool is_new = false;       // It has checked in since the last sweep.
   };
 
+  absl::Status CheckRoom(const std::string& name) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Sweep() ABSL_LOCKS_EXCLUDED(mutex_);
   // Returns the edges that have checked in since the last call, or are silent.
   std::vector<v1::EdgeStatus> TakeNews() ABSL_LOCKS_EXCLUDED(mutex_);

@@ -1,45 +1,27 @@
 #include "node/edge/hub_certificate.h"
 
+#include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "base/status_macros.h"
-#include "node/tls/certificate.h"
 #include "node/tls/credentials.h"
 #include "storage/format/replace_file.h"
 
 namespace slipstream::node {
-namespace {
-
-bool IsRenewalOf(const std::string& earlier_pem, const std::string& later_pem) {
-  const absl::StatusOr<std::vector<Certificate>> earlier = Certificate::ReadAll(earlier_pem);
-  const absl::StatusOr<std::vector<Certificate>> later = Certificate::ReadAll(later_pem);
-  return earlier.ok() && later.ok() && later->front().key_id() == earlier->front().key_id() &&
-         later->front().expires_at() > earlier->front().expires_at();
-}
-
-// `pem` has a certificate.
-bool IsSigned(const std::string& pem, const std::string& authorities_pem) {
-  const std::vector<Certificate> own = *Certificate::ReadAll(pem);
-  const absl::StatusOr<std::vector<Certificate>> authorities =
-      Certificate::ReadAll(authorities_pem);
-  if (!authorities.ok()) return false;
-  for (const Certificate& authority : *authorities) {
-    if (own.front().IsMadeBy(authority)) return true;
-  }
-  return false;
-}
-
-}  // namespace
 
 HubCertificate::HubCertificate(std::string directory, storage::FileSystem* fs,
                                const std::string& data_directory)
     : directory_(std::move(directory)), fs_(fs) {
-  for (const std::string& each : {directory_, data_directory}) {
-    // Save replaces one that cannot be read.
-    stored_pems_[each] = ReadPemFile(storage::JoinPath(each, kRenewedCertificateFile)).value_or("");
-  }
+  // Save replaces a file that cannot be read.
+  for (const std::string& each : {directory_, data_directory}) stored_[each] = ReadHandedOver(each);
 }
 
 absl::StatusOr<TransportSecurity*> HubCertificate::Open(absl::Time now) {
@@ -64,20 +46,25 @@ TransportSecurity* HubCertificate::security() const {
   return security_.get();
 }
 
-absl::Status HubCertificate::TakeRenewal(const std::string& pem, absl::Time now) {
+absl::Status HubCertificate::Take(const HandedOver& offer, absl::Time now) {
   SLIP_ASSIGN_OR_RETURN(const TransportSecurity* const security, Open(now));
   const std::shared_ptr<const Credentials> present = security->credentials();
-  CredentialFiles files = present->files();
-  const bool is_later = IsRenewalOf(files.certificate_pem, pem);
-  files.certificate_pem = pem;
-  const auto next = Credentials::Check(directory_, std::move(files), now);
-  if (!next.ok()) return absl::InvalidArgumentError(next.status().message());
-  if (!is_later || (*next)->identity().name != present->identity().name)
-    return absl::InvalidArgumentError("it is for another name, or ends no later");
   {
     absl::MutexLock lock(&mutex_);
-    renewed_pem_ = pem;
-    compared_pem_.clear();
+    CredentialFiles files = given_;
+    const HandedOver taken = ApplyHandedOver({in_use_, offer}, files);
+    const bool has_certificate =
+        offer.certificate_pem.empty() || offer.certificate_pem == files.certificate_pem;
+    if (!has_certificate || !absl::StrContains(taken.authorities_pem, offer.authorities_pem)) {
+      return absl::InvalidArgumentError(
+          "it is for another key, ends no later, or no trusted authority has signed it");
+    }
+    const auto next = Credentials::Check(directory_, files, now);
+    if (!next.ok()) return absl::InvalidArgumentError(next.status().message());
+    if ((*next)->identity().name != present->identity().name)
+      return absl::InvalidArgumentError("it is for another name");
+    in_use_ = taken;
+    amended_ = std::move(files);
   }
   return Save();
 }
@@ -85,28 +72,30 @@ absl::Status HubCertificate::TakeRenewal(const std::string& pem, absl::Time now)
 absl::Status HubCertificate::Save() {
   absl::MutexLock lock(&mutex_);
   absl::Status status;
-  for (auto& [directory, pem] : stored_pems_) {
-    if (renewed_pem_.empty() || pem == renewed_pem_) continue;
-    const absl::Status stored =
-        storage::ReplaceFile(fs_, directory, kRenewedCertificateFile, renewed_pem_);
-    if (stored.ok()) pem = renewed_pem_;
-    status.Update(stored);
+  const auto save = [&](const std::string& directory, absl::string_view file,
+                        const std::string& pem, std::string& stored_pem) {
+    if (pem.empty() || pem == stored_pem) return;
+    const absl::Status replaced = storage::ReplaceFile(fs_, directory, file, pem);
+    if (replaced.ok()) stored_pem = pem;
+    status.Update(replaced);
+  };
+  for (auto& [directory, stored] : stored_) {
+    // First the authority, without which its certificate would not count.
+    save(directory, kLaterAuthoritiesFile, in_use_.authorities_pem, stored.authorities_pem);
+    save(directory, kRenewedCertificateFile, in_use_.certificate_pem, stored.certificate_pem);
   }
   return status;
 }
 
 void HubCertificate::Amend(CredentialFiles& files) {
   absl::MutexLock lock(&mutex_);
-  if (std::exchange(compared_pem_, files.certificate_pem) != files.certificate_pem) {
-    std::vector<std::string> renewals = {std::exchange(renewed_pem_, "")};
-    for (const auto& [directory, pem] : stored_pems_) renewals.push_back(pem);
-    for (const std::string& pem : renewals) {
-      // A damaged file must not lock the edge out while another certificate still counts.
-      if (IsRenewalOf(files.certificate_pem, pem) && IsSigned(pem, files.authorities_pem))
-        files.certificate_pem = renewed_pem_ = pem;
-    }
+  if (files != given_) {
+    std::vector<HandedOver> offers = {in_use_};
+    for (const auto& [directory, stored] : stored_) offers.push_back(stored);
+    amended_ = given_ = files;
+    in_use_ = ApplyHandedOver(offers, amended_);
   }
-  if (!renewed_pem_.empty()) files.certificate_pem = renewed_pem_;
+  files = amended_;
 }
 
 }  // namespace slipstream::node

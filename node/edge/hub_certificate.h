@@ -2,6 +2,7 @@
 // the hub has handed over for the same key, which is kept both there and in the data
 // directory. The first may be read-only, and the second may be emptied or restored.
 //
+// It keeps a new authority in the same way: node/tls/handed_over.h.
 // A certificate that is missing or does not count holds up the mirrors, and never the node.
 #ifndef SLIPSTREAM_NODE_EDGE_HUB_CERTIFICATE_H_
 #define SLIPSTREAM_NODE_EDGE_HUB_CERTIFICATE_H_
@@ -16,12 +17,11 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "node/tls/handed_over.h"
 #include "node/tls/transport_security.h"
 #include "storage/io/file_system.h"
 
 namespace slipstream::node {
-
-inline constexpr absl::string_view kRenewedCertificateFile = "hub.crt";
 
 // Thread-safe.
 class HubCertificate {
@@ -35,11 +35,12 @@ class HubCertificate {
   // Null before that. Its owner has to call Refresh, which also takes up a renewal.
   TransportSecurity* security() const ABSL_LOCKS_EXCLUDED(open_mutex_);
 
-  // Keeps `pem` durably. INVALID_ARGUMENT unless the authority has made it for this edge's key and
-  // name, and it ends later. After an error of the file system it is in use all the same.
-  absl::Status TakeRenewal(const std::string& pem, absl::Time now)
+  // Keeps `offer` durably. INVALID_ARGUMENT unless its certificate is for this edge's key and name,
+  // and all of it counts. After an error of the file system it is in use all the same.
+  absl::Status Take(const HandedOver& offer, absl::Time now)
       ABSL_LOCKS_EXCLUDED(open_mutex_, mutex_);
-  // Stores the renewal in each directory that lacks it, and returns the first error.
+
+  // Stores what is in use in each directory that lacks it, and returns the first error.
   absl::Status Save() ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
@@ -48,11 +49,12 @@ class HubCertificate {
   const std::string directory_;
   storage::FileSystem* const fs_;
 
-  absl::Mutex mutex_;  // Held while the renewal is stored, which is rare.
-  std::string renewed_pem_ ABSL_GUARDED_BY(mutex_);  // Empty if there is none that fits.
-  std::map<std::string, std::string> stored_pems_ ABSL_GUARDED_BY(mutex_);  // By directories.
-  // The directory's certificate at the last look.
-  std::string compared_pem_ ABSL_GUARDED_BY(mutex_);
+  absl::Mutex mutex_;  // Held while the files are stored, which is rare.
+  HandedOver in_use_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, HandedOver> stored_ ABSL_GUARDED_BY(mutex_);  // By directories.
+  // The directory's files at the last look, and what became of them.
+  CredentialFiles given_ ABSL_GUARDED_BY(mutex_);
+  CredentialFiles amended_ ABSL_GUARDED_BY(mutex_);
 
   mutable absl::Mutex open_mutex_;  // Held while the directory is read.
   std::unique_ptr<TransportSecurity> security_ ABSL_GUARDED_BY(open_mutex_);

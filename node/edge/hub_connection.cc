@@ -3,10 +3,19 @@
 #include <grpcpp/grpcpp.h>
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
 #include <iterator>
+#include <memory>
+#include <string>
 #include <utility>
 
+#include "absl/status/status.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "base/error_reason.h"
 #include "node/edge/socket_traffic.h"
 #include "node/rpc/connection_cause.h"
@@ -25,6 +34,28 @@ constexpr int kHubKeepaliveTimeoutMs = 30'000;
 constexpr absl::string_view kCheapCauses[] = {kCauseRefused, kCauseNoAnswer, kCauseNoRoute,
                                               kCauseNoNetwork, kCauseUnknownName};
 
+std::string DecodePercents(absl::string_view text) {
+  std::string decoded;
+  while (!text.empty()) {
+    const bool is_escape = text.size() >= 3 && text[0] == '%' && absl::ascii_isxdigit(text[1]) &&
+                           absl::ascii_isxdigit(text[2]);
+    decoded += is_escape ? absl::HexStringToBytes(text.substr(1, 2)) : std::string(1, text[0]);
+    text.remove_prefix(is_escape ? 3 : 1);
+  }
+  return decoded;
+}
+
+// gRPC's own reading of a login fails at an @, however that is written. So it gets the header.
+void SetProxy(absl::string_view url, grpc::ChannelArguments& arguments) {
+  const absl::string_view authority = absl::StripPrefix(url, "http://");
+  const size_t at = authority.rfind('@');
+  arguments.SetString(GRPC_ARG_HTTP_PROXY, absl::StrCat("http://", authority.substr(at + 1)));
+  if (at == absl::string_view::npos) return;
+  arguments.SetString("grpc.http_connect_headers",
+                      absl::StrCat("Proxy-Authorization:Basic ",
+                                   absl::Base64Escape(DecodePercents(authority.substr(0, at)))));
+}
+
 std::shared_ptr<grpc::Channel> OpenHubChannel(const HubRoute& route, const PeerSecurity* tls) {
   KeepCallbackThreads();
   grpc::ChannelArguments arguments;
@@ -32,7 +63,7 @@ std::shared_ptr<grpc::Channel> OpenHubChannel(const HubRoute& route, const PeerS
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kHubConnectTimeoutMs);
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, route.proxy.empty() ? 0 : 1);
-  if (!route.proxy.empty()) arguments.SetString(GRPC_ARG_HTTP_PROXY, route.proxy);
+  if (!route.proxy.empty()) SetProxy(route.proxy, arguments);
   if (!route.address.empty()) arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, route.endpoint);
   // Once a connection has reached its greatest age, calls take another than the watch.
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kHubKeepaliveMs);

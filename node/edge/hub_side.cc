@@ -231,7 +231,8 @@ void HubSide::Read(std::vector<std::string> keys, gossip::Level level,
     request.set_level(ToProto(level));
     const auto take = [reply](const absl::StatusOr<v1::GetResponse>& response) {
       std::vector<MaybeContent> contents(1);
-      if (response.ok()) contents[0] = {response->value(), response->expires_at_ms()};
+      if (response.ok())
+        contents[0] = {response->value(), response->expires_at_ms(), response->version().hlc()};
       response.ok() || absl::IsNotFound(response.status()) ? reply(contents)
                                                            : reply(response.status());
     };
@@ -247,7 +248,9 @@ void HubSide::Read(std::vector<std::string> keys, gossip::Level level,
     std::vector<MaybeContent> contents;
     for (v1::MultiGetResponse::Item& item : *response->mutable_items()) {
       contents.emplace_back();
-      if (item.found()) contents.back() = {std::move(*item.mutable_value()), item.expires_at_ms()};
+      if (item.found())
+        contents.back() = {std::move(*item.mutable_value()), item.expires_at_ms(),
+                           item.version().hlc()};
     }
     contents.empty() || contents.size() > count ? reply(MisfitError()) : reply(std::move(contents));
   };

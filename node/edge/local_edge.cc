@@ -8,9 +8,10 @@
 namespace slipstream::node {
 
 LocalEdge::LocalEdge(const EdgeOptions& options, const Service& service, Gaps* gaps,
-                     std::string data_directory, uint64_t seed)
+                     std::string data_directory, uint64_t seed, const TransportSecurity* security)
     : service_{.replica = service.replica, .host = service.host},
       data_directory_(std::move(data_directory)),
+      security_(security),
       edge_(options, MakeParts(gaps, seed)) {}
 
 void LocalEdge::Stop() {
@@ -40,6 +41,9 @@ void LocalEdge::Describe(v1::EdgeReport& report) const {
   report.set_damaged_key_count(store.quarantine().last()->keys.size());
   if (const absl::optional<DiskSpace> space = FindDiskSpace(*service_.replica, data_directory_))
     report.set_disk_free_bytes(space->free_bytes);
+  if (security_ == nullptr) return;
+  report.set_node_certificate_expires_at_ms(
+      absl::ToUnixMillis(security_->credentials()->first_to_end().expires_at()));
 }
 
 }  // namespace slipstream::node

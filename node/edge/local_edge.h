@@ -9,6 +9,7 @@
 #include "absl/synchronization/notification.h"
 #include "node/edge/edge.h"
 #include "node/service/service.h"
+#include "node/tls/transport_security.h"
 
 namespace slipstream::node {
 
@@ -16,9 +17,9 @@ namespace slipstream::node {
 class LocalEdge {
  public:
   // The replica and the host of `service` must work until Stop has returned. `gaps` are those that
-  // its clients meet.
+  // its clients meet. `security` is that of --tls-dir, if any.
   LocalEdge(const EdgeOptions& options, const Service& service, Gaps* gaps,
-            std::string data_directory, uint64_t seed);
+            std::string data_directory, uint64_t seed, const TransportSecurity* security = nullptr);
 
   // Returns when no call of a mirror is left in the service. It must be called.
   void Stop();
@@ -31,6 +32,7 @@ class LocalEdge {
 
   const Service service_;  // Unlike that of the clients, it writes mirrored keys.
   const std::string data_directory_;
+  const TransportSecurity* const security_;
   absl::Notification released_;
   const std::shared_ptr<TaskLoop> loop_ = std::make_shared<TaskLoop>();
   Edge edge_;

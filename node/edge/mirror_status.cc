@@ -1,12 +1,18 @@
 #include "node/edge/mirror_status.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "absl/time/time.h"
+#include "absl/types/span.h"
 #include "node/edge/edge.h"
 #include "node/rpc/serving.h"
 
@@ -14,6 +20,7 @@ namespace slipstream::node {
 namespace {
 
 constexpr absl::Duration kAgreedLagMax = absl::Seconds(10);
+constexpr size_t kConflictBytesMax = 80;
 
 // An error may quote any bytes of a key, and a Protobuf string holds UTF-8 only.
 std::string InAscii(absl::string_view text) {
@@ -73,9 +80,15 @@ v1::MirrorStatus ToProto(const MirrorReport& report) {
   message.set_confirmed_at_ms(absl::ToUnixMillis(base::TimeFromHlc(report.confirmed)));
   if (report.phase == MirrorPhase::kStopped) {
     message.set_stop_id(report.stop_id);
-    message.set_conflict_count(report.conflict_count);
+    message.set_can_ask(report.mirrored.uploads());
+    message.set_conflict_count(report.questions.conflict_count);
+    for (const std::string& key : report.questions.conflicts)
+      message.add_conflicts(key.substr(0, kConflictBytesMax));
+    message.set_doomed_key_count(report.questions.doomed_count);
   }
   message.set_expired_key_count(report.expired_count);
+  message.set_has_more_waiting(report.has_more_waiting);
+  message.set_keeps_undoing(report.keeps_undoing);
   return message;
 }
 
@@ -105,6 +118,7 @@ v1::EdgeReport GistOf(v1::EdgeReport report) {
   report.clear_clock_ms();
   for (v1::MirrorStatus& mirror : *report.mutable_mirrors()) {
     mirror.clear_waiting_key_count();
+    mirror.clear_has_more_waiting();
     mirror.clear_waiting_since_ms();
     mirror.clear_agreed_at_ms();
     mirror.clear_confirmed_at_ms();

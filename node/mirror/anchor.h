@@ -33,9 +33,11 @@ struct Anchor {
 
 // What a mirror has to finish first.
 enum class MirrorStage {
-  kCopying,  // Nothing.
-  kFilling,  // A download that has lost records, or an upload's empty disk, fetches the keys.
-  kPruning,  // An operator has ordered to delete at the hub what the edge lacks.
+  kCopying,   // Nothing.
+  kFilling,   // A download that has lost records, or an upload's empty disk, fetches the keys.
+  kPruning,   // An operator has ordered to delete at the hub what the edge lacks.
+  kFetching,  // A stopped upload whose disk is not empty fetches the keys that it lacks.
+  kFetched,   // A stopped upload has done so, and waits for its resume.
 };
 
 // What an edge remembers of the hub with which it mirrors a prefix.
@@ -47,9 +49,22 @@ struct Pairing {
   uint64_t copied_hlc = 0;    // The hub has every write of the edge up to this HLC.
   bool is_confirmed = false;  // The hub is known to have had this generation.
   MirrorStage stage = MirrorStage::kCopying;
+  // The upload needs a resume whatever its generation says, as after a loss of records.
+  bool is_suspect = false;
+  uint64_t resumed_hlc = 0;  // Of a history: the HLC of the anchor's version at the last resume.
 
   friend bool operator==(const Pairing&, const Pairing&) = default;
 };
+
+// The value of kNextAuthorityKey.
+struct NextAuthority {
+  std::string key_id;
+  std::string pem;  // The authority, and its endorsement.
+};
+
+std::string ToString(const NextAuthority& next);
+// Both parts are empty unless `text` is what that gives.
+NextAuthority ParseNextAuthority(absl::string_view text);
 
 std::string ToString(const Anchor& anchor);
 std::string ToString(const Pairing& pairing);
@@ -62,7 +77,7 @@ absl::optional<Anchor> ParseRemoved(absl::string_view text);
 
 // The next three look at the value too, as an application may have keys with such names.
 bool IsAnchor(absl::string_view key, absl::string_view value);
-bool IsPairing(absl::string_view key, absl::string_view value);
+bool IsPairing(absl::string_view key, absl::string_view value);  // Or one of its notes.
 // Returns whether it is any of the keys that prefixes.h names, but for a replaced value.
 bool IsKeptByMirrors(absl::string_view key, absl::string_view value);
 

@@ -36,6 +36,15 @@ TEST(AnchorTest, ReadsHowFarAnUploadIs) {
             (Pairing{anchor, 9, 5, 0, false, MirrorStage::kPruning}));
 }
 
+TEST(AnchorTest, ReadsThatAnUploadIsSuspectAndWhenItWasResumed) {
+  const Anchor anchor{MirrorDirection::kUpload, 7, {2, 3}};
+  EXPECT_EQ(ParsePairing("m1 upload 7 2 3 9 5 11 sent fetched suspect 0"),
+            (Pairing{anchor, 9, 5, 11, false, MirrorStage::kFetched, true}));
+  EXPECT_EQ(ParsePairing("m1 upload 7 2 3 9 5 11 sent fetching sound 13"),
+            (Pairing{anchor, 9, 5, 11, false, MirrorStage::kFetching, false, 13}));
+  EXPECT_EQ(ParsePairing("m1 upload 7 2 3 9 5 11 sent copying sound 0"), absl::nullopt);
+}
+
 TEST(AnchorTest, SaysThatADownloadFills) {
   const Pairing filling{{.id = 7}, 9, 5, 0, false, MirrorStage::kFilling};
   EXPECT_EQ(ToString(filling), "m1 download 7 0 0 9 5 0 sent filling");

@@ -46,14 +46,13 @@ Copier::Copier(Way way, MirrorState* state, const MirrorSides& sides, Fence* fen
       state_(*state),
       sides_(sides),
       fence_(*fence),
+      notes_(state, fence),
       dirty_(*dirty),
       keys_max_(std::min(kFirstBatchKeys, state->options.batch_keys_max)) {}
 
 Copier::~Copier() {
   if (work_.has_value() && work_->is_sent) state_.needs_proof = true;
   dirty_.EndBatch(0);
-  // The next run has to find them, and one that keeps the history makes no comparison.
-  if (!skipped_.problem().ok()) dirty_.MarkIncomplete();
 }
 
 void Copier::CopyBatch(Executor::Task then) {
@@ -118,14 +117,31 @@ void Copier::TakeFromEdge(absl::StatusOr<std::vector<KeyRecord>> read) {
   for (size_t index = 0; index < work_->count; ++index)
     work_->keys[index].at_edge = std::move((*read)[index]);
   if (!state_.options.mirrored.uploads()) return Plan(state_.host.Now());
-  MeasureHubThen([this] {
+  const auto plan = [this] {
     ReadHubClock(&state_, sides_, [this](const RangeDigests& hub) { Plan(hub.clock); });
+  };
+  way_ == Way::kUp ? MeasureHubThen(plan) : ReadNotesThen(plan);
+}
+
+void Copier::ReadNotesThen(Executor::Task then) {
+  notes_.Read(Keys(), sides_, [this, then = std::move(then)](const std::vector<Note>& notes) {
+    work_->count = notes.size();
+    for (size_t index = 0; index < notes.size(); ++index) {
+      const std::string& noted = notes[index].fingerprint;
+      if (noted.empty()) continue;
+      KeySides& key = work_->keys[index];
+      key.is_hub_noted = key.at_hub.has_value() && notes_.FingerprintOf(*key.at_hub) == noted;
+      key.is_edge_noted = key.at_edge.state == KeyRecord::State::kStored &&
+                          notes_.FingerprintOf(key.at_edge.content) == noted;
+      key.is_fetched = notes[index].is_fetched;
+    }
+    then();
   });
 }
 
 void Copier::MeasureHubThen(Executor::Task then) {
-  if (way_ != Way::kUp || !fence_.bytes_max().has_value()) hub_bytes_.reset();
-  if (way_ != Way::kUp || !fence_.bytes_max().has_value() || hub_bytes_.has_value()) return then();
+  if (!fence_.bytes_max().has_value()) hub_bytes_.reset();
+  if (!fence_.bytes_max().has_value() || hub_bytes_.has_value()) return then();
   const auto take = [this, then = std::move(then)](const RangeDigests& hub) {
     hub_bytes_ = static_cast<int64_t>(hub.digests[0].bytes);
     then();
@@ -138,14 +154,15 @@ void Copier::Plan(absl::Time now) {
   // The floor is read after the keys, as it may have risen meanwhile.
   const bool prunes =
       state_.stage == MirrorStage::kPruning || sides_.edge.facts().floor > state_.copied;
-  const PlanTerms terms{
-      .way = way_,
-      .now = now,
-      .clock_skew_max = state_.options.clock_skew_max,
-      .keeps = state_.report.keeps,
-      .prunes = prunes,
-      .copied = state_.copied,
-      .side = state_.resume.has_value() ? state_.resume->side : ResumeSide::kNone};
+  const PlanTerms terms{.way = way_,
+                        .now = now,
+                        .clock_skew_max = state_.options.clock_skew_max,
+                        .keeps = state_.keeps,
+                        .prunes = prunes,
+                        .copied = state_.copied,
+                        .resumed = state_.resumed,
+                        .side = state_.resume.has_value() ? state_.resume->side : ResumeSide::kNone,
+                        .asks_first = state_.resume.has_value() && state_.resume->asks_first};
   for (size_t index = 0; index < work_->count; ++index) {
     const KeySides& key = work_->keys[index];
     const DirtySet::Entry& entry = dirty_.batch()[index];
@@ -161,20 +178,23 @@ void Copier::Plan(absl::Time now) {
       ++work_->tally.expired;
     Prepare(PlanKey(key, terms), index, now);
   }
-  WriteEdge();
+  // A value that loses a conflict must be safe at the hub before the edge gives it up.
+  if (way_ == Way::kMerge) return WriteHub([this] { WriteEdge([this] { Conclude(); }); });
+  WriteEdge([this] { WriteHub([this] { Conclude(); }); });
 }
 
 void Copier::Prepare(Deed deed, size_t index, absl::Time now) {
   const DirtySet::Entry& entry = dirty_.batch()[index];
   KeySides& key = work_->keys[index];
-  MirrorSide::Batch& at_edge = work_->at_edge;
   Tally& tally = work_->tally;
-  if (deed != Deed::kPutAtHub) skipped_.Remove(entry.key);
+  if (deed != Deed::kPutAtHub && deed != Deed::kSupersede) skipped_.Remove(entry.key);
   switch (deed) {
     case Deed::kNothing:
       return;
-    case Deed::kCount:
-      ++tally.counted;
+    case Deed::kCountConflict:
+      return tally.conflicts.push_back(entry.key);
+    case Deed::kCountDoomed:
+      ++tally.doomed;
       return;
     case Deed::kSkipDamaged:
       return Skip(index, absl::DataLossError("it is damaged at the hub"),
@@ -184,56 +204,107 @@ void Copier::Prepare(Deed deed, size_t index, absl::Time now) {
                           {absl::UnavailableError(
                               "it has long expired by this node's clock, but not by the hub's")});
     case Deed::kPutAtHub:
-      if (state_.report.keeps) key.at_edge.content.expires_at_ms = 0;
-      return PrepareAtHub(index, std::move(key.at_edge.content));
-    case Deed::kOverrule:
-      return PrepareCopy(index, CopyOfHubValue(*key.at_hub, now), now);
+    case Deed::kSupersede:
+      if (state_.keeps) key.at_edge.content.expires_at_ms = 0;
+      if (PrepareAtHub(index, std::move(key.at_edge.content)) && deed == Deed::kSupersede)
+        SetAsideAtHub(index, *key.at_hub, now);
+      return;
     case Deed::kPruneAtHub:
       ++tally.pruned;
       PrepareCopy(index, CopyOfHubValue(*key.at_hub, now), now);
-      return PrepareAtHub(index, absl::nullopt);
+      [[fallthrough]];
     case Deed::kDeleteAtHub:
-      return PrepareAtHub(index, absl::nullopt);
+      PrepareAtHub(index, absl::nullopt);
+      return;
     case Deed::kDeleteAtEdge:
-      if (state_.report.phase == MirrorPhase::kCatchingUp) ++tally.pruned;
+      if (state_.phase() == MirrorPhase::kCatchingUp) ++tally.pruned;
       key.at_hub.reset();
       [[fallthrough]];
     case Deed::kPutAtEdge:
       if (entry.copy_write.has_value()) ++tally.undone;
-      break;
+      return work_->at_edge.writes.push_back({entry.key, std::move(key.at_hub)});
     case Deed::kFetch:
-      ++tally.fetched;
-      at_edge.lacking_keys.push_back(entry.key);
-      break;
+      return PrepareFetch(index);
+    case Deed::kNote:
+      return PrepareNote(index, /*is_fetched=*/false);
     case Deed::kReplace:
-      ++tally.fetched;
-      at_edge.conditions.push_back({entry.key, LiveContent(key.at_edge, state_.host.Now())});
-      if (key.at_edge.state == KeyRecord::State::kStored)
-        PrepareCopy(index, key.at_edge.content, now);
-      if (state_.report.keeps) key.at_hub->expires_at_ms = key.at_edge.content.expires_at_ms;
-      break;
+    case Deed::kYield:
+    case Deed::kOverrule:
+    case Deed::kDrop:
+      return PrepareMerge(deed, index, now);
   }
-  at_edge.writes.push_back({entry.key, std::move(key.at_hub)});
 }
 
-void Copier::PrepareAtHub(size_t index, MaybeContent wanted) {
+void Copier::PrepareMerge(Deed deed, size_t index, absl::Time now) {
+  const std::string& name = dirty_.batch()[index].key;
+  KeySides& key = work_->keys[index];
+  const KeyContent& own = key.at_edge.content;
+  const bool is_stored = key.at_edge.state == KeyRecord::State::kStored;
+  if (deed == Deed::kOverrule) {
+    SetAsideAtHub(index, *key.at_hub, now);
+    PrepareCopy(index, CopyOfHubValue(*key.at_hub, now), now);
+    return PrepareNote(index, /*is_fetched=*/false);  // So that another try sets it aside no more.
+  }
+  work_->at_edge.conditions.push_back({name, LiveContent(key.at_edge, state_.host.Now())});
+  if (deed == Deed::kDrop) {
+    PrepareCopy(index, CopyOfHubValue(key.at_hub.value_or(own), now), now);
+    return work_->at_edge.writes.push_back({name, absl::nullopt});
+  }
+  if (is_stored) PrepareCopy(index, own, now);
+  if (is_stored && deed == Deed::kYield)
+    SetAsideAtHub(index, {own.value, state_.keeps ? 0 : own.expires_at_ms}, now);
+  if (key.at_hub.has_value()) {
+    ++work_->tally.fetched;
+    PrepareNote(index, /*is_fetched=*/false);
+    if (state_.keeps) key.at_hub->expires_at_ms = own.expires_at_ms;
+  }
+  work_->at_edge.writes.push_back({name, std::move(key.at_hub)});
+}
+
+void Copier::PrepareFetch(size_t index) {
+  const std::string& name = dirty_.batch()[index].key;
+  KeySides& key = work_->keys[index];
+  ++work_->tally.fetched;
+  if (way_ != Way::kUp) PrepareNote(index, state_.stage != MirrorStage::kFilling);
+  if (state_.keeps) key.at_hub->expires_at_ms = key.at_edge.content.expires_at_ms;
+  work_->at_edge.lacking_keys.push_back(name);
+  work_->at_edge.writes.push_back({name, std::move(key.at_hub)});
+}
+
+// The note is of the hub's value.
+void Copier::PrepareNote(size_t index, bool is_fetched) {
+  work_->at_edge.writes.push_back(notes_.WriteOf(
+      dirty_.batch()[index].key, {is_fetched, notes_.FingerprintOf(*work_->keys[index].at_hub)}));
+}
+
+void Copier::SetAsideAtHub(size_t index, KeyContent content, absl::Time now) {
+  ++work_->tally.set_aside;
+  work_->at_hub.writes.push_back(
+      {absl::StrCat(ReplacedAtHubPrefixOf(state_.options.mirrored.prefix),
+                    dirty_.batch()[index].key, "@", absl::ToUnixMillis(now)),
+       std::move(content)});
+}
+
+bool Copier::PrepareAtHub(size_t index, MaybeContent wanted) {
   const DirtySet::Entry& entry = dirty_.batch()[index];
   const int64_t growth =
       LogBytesOf(entry.key, wanted) - LogBytesOf(entry.key, work_->keys[index].at_hub);
   if (growth > 0 && hub_bytes_.has_value() &&
       static_cast<uint64_t>(std::max<int64_t>(0, *hub_bytes_ + work_->hub_growth) + growth) >
           *fence_.bytes_max()) {
-    return Skip(index,
-                absl::ResourceExhaustedError(
-                    absl::StrCat("the hub takes no more than ", *fence_.bytes_max(),
-                                 " bytes of it; slipctl mirror add --bytes-max raises that")),
-                SkippedKeys::Until::kRoom);
+    Skip(index,
+         absl::ResourceExhaustedError(
+             absl::StrCat("the hub takes no more than ", *fence_.bytes_max(),
+                          " bytes of it; slipctl mirror add --bytes-max raises that")),
+         SkippedKeys::Until::kRoom);
+    return false;
   }
   work_->has_room = work_->has_room || (growth > 0 && skipped_.waits_for_room(entry.key));
   skipped_.Remove(entry.key);
   work_->hub_growth += growth;
   if (entry.copy_write.has_value()) ++work_->tally.undone;
   work_->at_hub.writes.push_back({entry.key, std::move(wanted)});
+  return true;
 }
 
 void Copier::PrepareCopy(size_t index, KeyContent content, absl::Time now) {
@@ -242,41 +313,46 @@ void Copier::PrepareCopy(size_t index, KeyContent content, absl::Time now) {
        std::move(content)});
 }
 
-void Copier::WriteEdge() {
-  if (work_->at_edge.writes.empty()) return WriteHub();
-  const auto take = [this](const absl::StatusOr<MirrorSide::Written>& written) {
+void Copier::WriteEdge(Executor::Task then) {
+  if (work_->at_edge.writes.empty()) return then();
+  const auto take = [this,
+                     then = std::move(then)](const absl::StatusOr<MirrorSide::Written>& written) {
     const absl::Status& error = written.status();
     if (absl::IsAborted(error)) return EndBatch(0);  // A client has written one of the keys.
-    // An edge that has no room for what it fetches goes on uploading.
+    // An edge that has no room for what it fetches goes on uploading, or goes on to its stop.
+    const bool only_fetches = way_ == Way::kUp || way_ == Way::kFetch;
     const bool is_of_key = absl::IsInvalidArgument(error) || absl::IsDataLoss(error) ||
-                           (way_ == Way::kUp && base::ReasonOf(error) == base::kReasonDiskFull);
+                           (only_fetches && base::ReasonOf(error) == base::kReasonDiskFull);
     if (!error.ok()) return is_of_key ? Isolate(error) : sides_.callbacks.End(error);
     if (way_ == Way::kDown) {
       dirty_.NoteOwnWrites(written->versions);
-      state_.report.copied_count += written->versions.size();
+      state_.progress.copied_count += written->versions.size();
     }
-    WriteHub();
+    then();
   };
   sides_.edge.Write(std::move(work_->at_edge), sides_.callbacks.OnOutcome(take));
 }
 
-void Copier::WriteHub() {
-  if (work_->at_hub.writes.empty()) return Conclude();
-  const auto take = [this](const absl::StatusOr<MirrorSide::Written>& written) {
+void Copier::WriteHub(Executor::Task then) {
+  if (work_->at_hub.writes.empty()) return then();
+  const auto take = [this,
+                     then = std::move(then)](const absl::StatusOr<MirrorSide::Written>& written) {
     if (absl::IsInvalidArgument(written.status())) return Isolate(written.status());
     if (!written.ok()) return sides_.callbacks.End(written.status());
     fence_.NoteWritten(*written);
     dirty_.NoteOwnWrites(written->versions);
-    state_.report.copied_count += written->versions.size();
+    state_.progress.copied_count += written->versions.size() - work_->tally.set_aside;
     if (hub_bytes_.has_value()) *hub_bytes_ += work_->hub_growth;
-    Conclude();
+    then();
   };
-  // Only now: a copy of the disk that has this generation then has all that the batch holds.
-  fence_.Advance([this, take] {
+  const auto send = [this, take] {
     fence_.Guard(work_->at_hub);
     work_->is_sent = true;
     sides_.hub.Write(std::move(work_->at_hub), sides_.callbacks.OnOutcome(take));
-  });
+  };
+  // A merge stores its generation last. An upload stores one only now, so that a copy of the disk
+  // that has this generation has all that the batch holds.
+  way_ == Way::kMerge ? send() : fence_.Advance(send);
 }
 
 void Copier::Isolate(const absl::Status& error) {
@@ -295,12 +371,19 @@ void Copier::Skip(size_t index, const absl::Status& why, SkippedKeys::Until unti
 
 void Copier::Conclude() {
   const Tally& tally = work_->tally;
-  MirrorReport& report = state_.report;
-  counted_ += tally.counted;
-  report.undone_count += tally.undone;
-  report.expired_count += tally.expired;
-  report.fetched_count += tally.fetched;
-  report.pruned_count += tally.pruned;
+  questions_.doomed_count += tally.doomed;
+  questions_.conflict_count += tally.conflicts.size();
+  for (const std::string& key : tally.conflicts) {
+    if (questions_.conflicts.size() < MergeQuestions::kNamedMax)
+      questions_.conflicts.push_back(key);
+  }
+  MirrorProgress& progress = state_.progress;
+  progress.undone_count += tally.undone;
+  if (tally.undone > 0)
+    progress.undone_before_at = std::exchange(progress.undone_at, state_.host.Now());
+  progress.expired_count += tally.expired;
+  progress.fetched_count += tally.fetched;
+  progress.pruned_count += tally.pruned;
   if (work_->has_room && !std::exchange(has_found_room_, true))
     skipped_.Retry(SkippedKeys::Room::kFound, state_.host.Now(), dirty_);
   EndBatch(work_->count);

@@ -20,6 +20,7 @@
 #include "node/mirror/fence.h"
 #include "node/mirror/key_plan.h"
 #include "node/mirror/mirror_state.h"
+#include "node/mirror/notes.h"
 #include "node/mirror/skipped_keys.h"
 
 namespace slipstream::node {
@@ -43,15 +44,17 @@ class Copier {
 
   const SkippedKeys& skipped() const { return skipped_; }
   void RetrySkipped();
-  // How often Deed::kCount was planned.
-  uint64_t counted() const { return counted_; }
+  // The keys that it has only counted.
+  const MergeQuestions& questions() const { return questions_; }
 
  private:
   using Contents = std::vector<MaybeContent>;
 
   // What a batch adds to the report once it is done.
   struct Tally {
-    size_t counted = 0;
+    std::vector<std::string> conflicts = {};
+    size_t doomed = 0;
+    size_t set_aside = 0;  // At the hub.
     size_t undone = 0;
     size_t expired = 0;
     size_t fetched = 0;
@@ -77,13 +80,19 @@ class Copier {
   void ReadLargeValue();
   void ReadEdge(Contents at_hub);
   void TakeFromEdge(absl::StatusOr<std::vector<KeyRecord>> read);
+  void ReadNotesThen(Executor::Task then);
   void MeasureHubThen(Executor::Task then);
   void Plan(absl::Time now);
   void Prepare(Deed deed, size_t index, absl::Time now);
-  void PrepareAtHub(size_t index, MaybeContent wanted);
+  void PrepareMerge(Deed deed, size_t index, absl::Time now);
+  void PrepareFetch(size_t index);
+  // Returns false if the hub has no room.
+  bool PrepareAtHub(size_t index, MaybeContent wanted);
+  void PrepareNote(size_t index, bool is_fetched);
+  void SetAsideAtHub(size_t index, KeyContent content, absl::Time now);
   void PrepareCopy(size_t index, KeyContent content, absl::Time now);
-  void WriteEdge();
-  void WriteHub();
+  void WriteEdge(Executor::Task then);
+  void WriteHub(Executor::Task then);
   // `error` is of some key of the batch.
   void Isolate(const absl::Status& error);
   void Skip(size_t index, const absl::Status& why, SkippedKeys::Until until);
@@ -94,10 +103,11 @@ class Copier {
   MirrorState& state_;
   const MirrorSides sides_;
   Fence& fence_;
+  const Notes notes_;
   DirtySet& dirty_;
   size_t keys_max_;
   SkippedKeys skipped_;
-  uint64_t counted_ = 0;
+  MergeQuestions questions_;
   absl::optional<int64_t> hub_bytes_;  // Of an upload with a bound: what it takes there, about.
   bool has_found_room_ = false;        // Since the last call of RetrySkipped.
   absl::optional<Work> work_;

@@ -84,6 +84,7 @@ base::Hlc DirtySet::ReachedMoment() {
 
 bool DirtySet::HasPlaceFor(absl::string_view key) {
   if (bytes_ < bytes_max_ || places_.contains(key)) return true;
+  has_overflowed_ = true;
   MarkIncomplete();
   return false;
 }

@@ -61,6 +61,9 @@ class DirtySet {
   bool is_incomplete() const { return is_incomplete_; }
   void MarkIncomplete() { is_incomplete_ = true; }
   void NoteSearchBegins();
+  // Whether it has had no room for a key since the last search has ended. More keys wait then.
+  bool has_overflowed() const { return has_overflowed_; }
+  void set_has_overflowed(bool has_overflowed) { has_overflowed_ = has_overflowed; }
   // Of a search by versions, which the next run can go on with: what it has yet to look at.
   absl::optional<storage::ListRange>& unsearched() { return unsearched_; }
 
@@ -93,6 +96,7 @@ class DirtySet {
   size_t bytes_ = 0;
   uint64_t added_count_ = 0;
   bool is_incomplete_ = false;
+  bool has_overflowed_ = false;
   absl::optional<storage::ListRange> unsearched_;
   Moment reached_;
   Moment awaited_;  // It stays until it is reached, as a set that is never empty would reach none.

@@ -9,6 +9,7 @@
 
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/digest.h"
 #include "base/version.h"
 #include "node/mirror/side.h"
 #include "storage/key_list.h"
@@ -19,7 +20,7 @@ namespace slipstream::node {
 struct KeyRecord {
   enum class State {
     kUnknown,  // It was never written here, or is collected, or its record was lost.
-    kDamaged,
+    kDamaged,  // `content` has only its expiry, if that is known. A delete is never damaged.
     kDropped,  // Its value had expired by the edge's clock. `content` has only that time.
     kDeleted,
     kStored,
@@ -27,7 +28,8 @@ struct KeyRecord {
 
   State state = State::kUnknown;
   KeyContent content = {};
-  base::Hlc hlc = 0;  // Of its version, unless it is unknown or damaged.
+  base::Hlc hlc = 0;                              // Of its version, if that is known.
+  absl::optional<base::ValueDigest> digest = {};  // Of a damaged value, if that is known.
 };
 
 // Its watch replies on the executor, and at once.
@@ -46,6 +48,7 @@ class EdgeSide : public MirrorSide {
       std::string key;
       base::Hlc hlc = 0;
       uint64_t expires_at_ms = 0;
+      absl::optional<base::ValueDigest> digest = {};  // None if the value was dropped.
     };
     std::vector<Write> writes = {};
     absl::optional<storage::ListRange> rest = {};  // None at the end.

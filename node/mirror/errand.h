@@ -1,13 +1,16 @@
-// Errand: one pass over the keys that differ, for a mirror that may not follow yet. It fills an
-// empty disk, merges the two sides for a resume, or counts what a download would delete.
+// Errand: one pass over the keys that differ, for a mirror that may not follow yet. It fetches what
+// a stopped upload lacks, merges the two sides for a resume, or counts what a download would
+// delete.
 #ifndef SLIPSTREAM_NODE_MIRROR_ERRAND_H_
 #define SLIPSTREAM_NODE_MIRROR_ERRAND_H_
 
+#include "absl/types/optional.h"
 #include "node/mirror/copier.h"
 #include "node/mirror/dirty_set.h"
 #include "node/mirror/fence.h"
 #include "node/mirror/mirror_state.h"
 #include "node/mirror/search.h"
+#include "node/mirror/shared_values.h"
 
 namespace slipstream::node {
 
@@ -23,13 +26,16 @@ class Errand {
 
  private:
   void Step();
+  void StepShared();
 
   Callbacks& callbacks_;
   const Executor::Task then_;
   DirtySet dirty_;
   Search search_;
   Copier copier_;
+  const bool searches_;
   bool is_copying_ = false;
+  absl::optional<SharedValues> shared_;  // While the equal keys are looked at, which comes first.
 };
 
 }  // namespace slipstream::node

@@ -22,6 +22,7 @@ void Fence::Load(uint64_t cluster_id, Executor::Task then) {
     const absl::StatusOr<Anchor> anchor = AnchorOf(read[0]);
     if (!anchor.ok()) return sides_.callbacks.End(anchor.status());
     anchor_ = *anchor;
+    anchor_hlc_ = read[0]->hlc;
     LoadPairing(then);
   };
   sides_.hub.Read({anchor_key_},
@@ -52,11 +53,13 @@ void Fence::PairWith(const Generation& generation, Executor::Task then) {
 }
 
 Pairing Fence::PairingWith(const Generation& generation) const {
-  return {.anchor = {mirrored_.direction, anchor_.id, generation, state_.report.keeps},
+  return {.anchor = {mirrored_.direction, anchor_.id, generation, state_.keeps},
           .cluster_id = cluster_id_,
-          .agreed_at_ms = state_.report.agreed_at_ms(),
+          .agreed_at_ms = state_.progress.agreed_at_ms(),
           .copied_hlc = state_.copied,
-          .stage = state_.stage};
+          .stage = state_.stage,
+          .is_suspect = state_.is_suspect,
+          .resumed_hlc = state_.resumed};
 }
 
 void Fence::Store(const Pairing& pairing, Executor::Task then) {
@@ -76,7 +79,7 @@ void Fence::Store(const Pairing& pairing, Executor::Task then) {
 void Fence::SwapAnchor(const Generation& generation, Executor::Task then) {
   Anchor next = anchor_;
   next.generation = generation;
-  next.keeps = state_.report.keeps;  // A restored hub may have forgotten that.
+  next.keeps = state_.keeps;  // A restored hub may have forgotten that.
   if (anchor_ == next) return then();
   MirrorSide::Batch batch{.writes = {{anchor_key_, KeyContent{ToString(next)}}},
                           .level = gossip::Level::kSerial};
@@ -84,6 +87,7 @@ void Fence::SwapAnchor(const Generation& generation, Executor::Task then) {
   anchor_ = next;
   const auto take = [this, then = std::move(then)](const MirrorSide::Written& written) {
     NoteWritten(written);
+    anchor_hlc_ = written.versions.empty() ? 0 : written.versions[0].hlc;
     then();
   };
   sides_.hub.Write(std::move(batch), sides_.callbacks.OnSuccess(take));

@@ -42,6 +42,7 @@ class Fence {
   void NoteWritten(const MirrorSide::Written& written) { token_ = written.token; }
 
   const Anchor& anchor() const { return anchor_; }
+  base::Hlc anchor_hlc() const { return anchor_hlc_; }  // Of its version at the hub.
   uint64_t cluster_id() const { return cluster_id_; }
   absl::optional<uint64_t> bytes_max() const { return bytes_max_; }
   const absl::optional<Pairing>& pairing() const { return pairing_; }  // It is durable.
@@ -58,6 +59,7 @@ class Fence {
   const std::string anchor_key_;
   const std::string pairing_key_;
   Anchor anchor_;
+  base::Hlc anchor_hlc_ = 0;
   uint64_t cluster_id_ = 0;
   absl::optional<uint64_t> bytes_max_;
   std::string token_;  // Of the last write at the hub.

@@ -1,4 +1,5 @@
 // What a steady upload stores at its edge, and when.
+#include <cstddef>
 #include <map>
 #include <memory>
 #include <string>
@@ -8,6 +9,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
+#include "base/digest.h"
 #include "base/random.h"
 #include "base/version.h"
 #include "gtest/gtest.h"
@@ -33,7 +36,7 @@ class FollowerTest : public testing::Test, MirrorHost, Executor {
     const base::Hlc hlc = base::HlcFromTime(now_);
     std::string key = absl::StrCat("up/", hlc);
     edge_.Set(key, KeyContent{"v"});
-    written_.push_back({.key = key, .hlc = hlc});
+    written_.push_back({.key = key, .hlc = hlc, .digest = base::DigestOfValue("v")});
     watcher_(MirrorSide::News{.changes = {{key, {hlc}}}, .moment = hlc});
     Pass(absl::Seconds(1));
     return key;
@@ -55,6 +58,7 @@ class FollowerTest : public testing::Test, MirrorHost, Executor {
   MemoryKeys hub_;
   std::vector<EdgeSide::Writes::Write> written_;
   MirrorSide::Reply<MirrorSide::News> watcher_;
+  size_t digest_count_ = 0;  // The ranges that the hub has hashed.
   int sync_count_ = 0;
   Mirror mirror_{{.mirrored = {MirrorDirection::kUpload, "up/"}, .heartbeat = absl::Hours(1)},
                  this,
@@ -83,13 +87,30 @@ class FollowerTest : public testing::Test, MirrorHost, Executor {
     FollowerTest& test_;
   };
 
+  class Hub : public MemorySide {
+   public:
+    explicit Hub(FollowerTest* test) : MemorySide(&test->hub_), test_(*test) {}
+
+    void Digest(std::vector<storage::ListRange> ranges, gossip::Level level,
+                Reply<RangeDigests> reply) override {
+      test_.digest_count_ += ranges.size();
+      for (const storage::ListRange& range : ranges) {
+        if (range.first.size() > 100) return reply(absl::InvalidArgumentError("too long"));
+      }
+      MemorySide::Digest(std::move(ranges), level, reply);
+    }
+
+   private:
+    FollowerTest& test_;
+  };
+
   absl::Time Now() final { return now_; }
   std::shared_ptr<Executor> executor() final {
     return {static_cast<Executor*>(this), [](Executor*) {}};
   }
   std::unique_ptr<EdgeSide> OpenEdge() final { return std::make_unique<Edge>(this); }
   absl::StatusOr<std::unique_ptr<MirrorSide>> OpenHub() final {
-    return std::make_unique<MemorySide>(&hub_);
+    return std::make_unique<Hub>(this);
   }
   void SetGaps(const MirroredPrefix&, std::vector<storage::ListRange>, GapCause) final {}
   void RunAfter(absl::Duration delay, Task task) final { tasks_.emplace(now_ + delay, task); }
@@ -115,6 +136,36 @@ TEST_F(FollowerTest, NoticesBeforeThenThatTheHubHasLostTheLastBatch) {
   mirror_.StartOver();
   Pass(absl::Seconds(5));
   EXPECT_TRUE(hub_.Get(key).has_value());
+}
+
+TEST_F(FollowerTest, SendsAgainWhatAHistoryHasLostWhileItWasAway) {
+  Pass(absl::Seconds(5));
+  hub_.Set(written_[2].key, absl::nullopt);
+  mirror_.StartOver();
+  Pass(absl::Seconds(5));
+  EXPECT_TRUE(hub_.Get(written_[2].key).has_value());
+}
+
+TEST_F(FollowerTest, ChecksAHistoryByOneDigestIfNeitherSideHasChanged) {
+  for (const auto& each : written_) hub_.Set(each.key + "/earlier", KeyContent{"v"});
+  const auto count_digests = [this] {
+    digest_count_ = 0;
+    mirror_.StartOver();
+    Pass(absl::Seconds(5));
+    return digest_count_;
+  };
+  EXPECT_GT(count_digests(), written_.size());
+  EXPECT_EQ(count_digests(), 1u);
+}
+
+TEST_F(FollowerTest, ChecksAHistoryWithAKeyThatIsTooLongForABound) {
+  const std::string key = "up/" + std::string(100, 'z');
+  edge_.Set(key, KeyContent{"v"});
+  written_.push_back({.key = key, .hlc = 1, .digest = base::DigestOfValue("v")});
+  mirror_.StartOver();
+  Pass(absl::Seconds(5));
+  EXPECT_TRUE(hub_.Get(key).has_value());
+  EXPECT_EQ(mirror_.Report().phase, MirrorPhase::kFollowing);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "node/mirror/key_plan.h"
 
+#include "base/digest.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -24,6 +25,14 @@ Deed PlanDownload(const KeySides& key, const PlanTerms& terms) {
                                                                   : Deed::kNothing;
 }
 
+// Whether the edge has a damaged value that is not the hub's. To fetch that would take an
+// acknowledged write back, although its record may be read again in a moment.
+bool HasOtherDamagedValue(const KeySides& key) {
+  const absl::optional<base::ValueDigest>& digest = key.at_edge.digest;
+  return digest.has_value() && key.at_hub.has_value() &&
+         *digest != base::DigestOfValue(key.at_hub->value);
+}
+
 Deed PlanUpload(const KeySides& key, const PlanTerms& terms) {
   const KeyRecord& own = key.at_edge;
   if (HasEnded(own, terms.now))
@@ -32,31 +41,74 @@ Deed PlanUpload(const KeySides& key, const PlanTerms& terms) {
     return key.at_hub == own.content ? Deed::kNothing : Deed::kPutAtHub;
   // Absence is no delete.
   if (key.is_damaged_at_hub) return Deed::kSkipDamaged;
-  if (!key.at_hub.has_value()) return Deed::kNothing;
+  if (!key.at_hub.has_value() || HasOtherDamagedValue(key)) return Deed::kNothing;
   return terms.prunes && own.state == State::kUnknown ? Deed::kPruneAtHub : Deed::kFetch;
 }
 
-Deed PlanKeptUpload(const KeySides& key) {
-  const bool is_due = key.at_edge.state == State::kStored &&
-                      key.at_hub != KeyContent{.value = key.at_edge.content.value};
-  return is_due ? Deed::kPutAtHub : Deed::kNothing;
+// A value from before the last resume may be of another disk, whose keys this one uses again.
+bool IsOfEarlierDisk(const KeySides& key, const PlanTerms& terms) {
+  return terms.keeps && key.at_hub.has_value() && key.at_hub->hlc < terms.resumed;
+}
+
+Deed PlanKeptUpload(const KeySides& key, const PlanTerms& terms) {
+  const KeyRecord& own = key.at_edge;
+  if (own.state == State::kDamaged && !HasEnded(own, terms.now))
+    return key.at_hub.has_value() && !HasOtherDamagedValue(key) ? Deed::kFetch : Deed::kNothing;
+  const bool is_due =
+      own.state == State::kStored && key.at_hub != KeyContent{.value = own.content.value};
+  if (!is_due) return Deed::kNothing;
+  const bool replaces = IsOfEarlierDisk(key, terms) && key.at_hub->value != own.content.value;
+  return replaces ? Deed::kSupersede : Deed::kPutAtHub;
+}
+
+// Whether the edge knows neither a value of the key nor its end.
+bool Lacks(const KeyRecord& record, absl::Time now) {
+  return record.state != State::kStored && !HasEnded(record, now);
+}
+
+Deed PlanFetch(const KeySides& key, const PlanTerms& terms) {
+  if (!Lacks(key.at_edge, terms.now)) {
+    const bool is_shared =
+        key.at_hub.has_value() && key.at_hub == LiveContent(key.at_edge, terms.now);
+    return is_shared && !key.is_hub_noted ? Deed::kNote : Deed::kNothing;
+  }
+  if (key.is_damaged_at_hub) return Deed::kSkipDamaged;
+  return key.at_hub.has_value() && !HasOtherDamagedValue(key) ? Deed::kFetch : Deed::kNothing;
+}
+
+bool AreEqual(const KeySides& key, const PlanTerms& terms) {
+  if (!terms.keeps) return key.at_hub == LiveContent(key.at_edge, terms.now);
+  // A history leaves a key alone unless both sides have a value.
+  return !key.at_hub.has_value() || key.at_edge.state != State::kStored ||
+         key.at_hub->value == key.at_edge.content.value;
+}
+
+// The upload sets a value of an earlier disk aside when it replaces that.
+Deed Overrule(const KeySides& key, const PlanTerms& terms) {
+  return IsOfEarlierDisk(key, terms) ? Deed::kNothing : Deed::kOverrule;
+}
+
+Deed PlanEdgeOnly(const KeySides& key, const PlanTerms& terms) {
+  if (key.is_edge_noted && key.is_fetched) return Deed::kDrop;
+  if (!key.at_hub.has_value() || Lacks(key.at_edge, terms.now)) return Deed::kNothing;
+  return AreEqual(key, terms) || key.is_hub_noted ? Deed::kNothing : Overrule(key, terms);
 }
 
 Deed PlanMerge(const KeySides& key, const PlanTerms& terms) {
+  if (terms.side == ResumeSide::kEdgeOnly) return PlanEdgeOnly(key, terms);
   if (key.is_damaged_at_hub) return Deed::kSkipDamaged;
-  if (!key.at_hub.has_value()) return Deed::kNothing;
-  const KeyRecord& own = key.at_edge;
-  const bool is_stored = own.state == State::kStored;
-  if (terms.keeps) {
-    if (!is_stored || own.content.value == key.at_hub->value) return Deed::kNothing;
-  } else if (!is_stored && !HasEnded(own, terms.now)) {
-    return Deed::kFetch;
-  } else if (is_stored && own.content == key.at_hub) {
-    return Deed::kNothing;
+  if (AreEqual(key, terms)) return Deed::kNothing;
+  if (Lacks(key.at_edge, terms.now)) return Deed::kFetch;
+  // The hub has had a clean record, so whatever it has now is newer.
+  const bool is_clean = key.at_edge.hlc <= terms.copied || key.is_edge_noted;
+  if (!key.at_hub.has_value()) {
+    if (!is_clean) return Deed::kNothing;
+    return terms.asks_first ? Deed::kCountDoomed : Deed::kReplace;
   }
-  // The hub has had such a write, so what it has now is newer.
-  if (own.hlc <= terms.copied || terms.side == ResumeSide::kHub) return Deed::kReplace;
-  return terms.side == ResumeSide::kNone ? Deed::kCount : Deed::kOverrule;
+  if (is_clean) return Deed::kReplace;
+  if (key.is_hub_noted) return Deed::kNothing;
+  if (terms.side == ResumeSide::kNone) return Deed::kCountConflict;
+  return terms.side == ResumeSide::kHub ? Deed::kYield : Overrule(key, terms);
 }
 
 }  // namespace
@@ -66,7 +118,9 @@ Deed PlanKey(const KeySides& key, const PlanTerms& terms) {
     case Way::kDown:
       return PlanDownload(key, terms);
     case Way::kUp:
-      return terms.keeps ? PlanKeptUpload(key) : PlanUpload(key, terms);
+      return terms.keeps ? PlanKeptUpload(key, terms) : PlanUpload(key, terms);
+    case Way::kFetch:
+      return PlanFetch(key, terms);
     case Way::kMerge:
       return PlanMerge(key, terms);
     case Way::kCount:
@@ -74,7 +128,7 @@ Deed PlanKey(const KeySides& key, const PlanTerms& terms) {
   }
   const bool would_go = !key.at_hub.has_value() && !key.is_damaged_at_hub &&
                         LiveContent(key.at_edge, terms.now).has_value();
-  return would_go ? Deed::kCount : Deed::kNothing;
+  return would_go ? Deed::kCountDoomed : Deed::kNothing;
 }
 
 MaybeContent LiveContent(const KeyRecord& record, absl::Time now) {

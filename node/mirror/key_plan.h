@@ -12,7 +12,8 @@ namespace slipstream::node {
 enum class Way {
   kDown,
   kUp,
-  kMerge,  // Down, for an upload that is stopped. It deletes nothing.
+  kFetch,  // Down, for an upload that is stopped. It replaces nothing.
+  kMerge,  // For the resume of an upload.
   kCount,  // It writes nothing, and counts the keys that a download would delete.
 };
 
@@ -25,28 +26,39 @@ struct PlanTerms {
   absl::Duration clock_skew_max = {};
   // The rest is of an upload.
   bool keeps = false;
-  bool prunes = false;   // Its tombstones may be gone, so what the edge lacks counts as deleted.
-  base::Hlc copied = 0;  // As Pairing::copied_hlc.
+  bool prunes = false;    // Its tombstones may be gone, so what the edge lacks counts as deleted.
+  base::Hlc copied = 0;   // As Pairing::copied_hlc.
+  base::Hlc resumed = 0;  // As Pairing::resumed_hlc.
   ResumeSide side = ResumeSide::kNone;
+  bool asks_first = false;  // As in ResumeOrder.
 };
 
 struct KeySides {
   MaybeContent at_hub = {};
   bool is_damaged_at_hub = false;
   KeyRecord at_edge = {};
+  // Of a stopped upload: which of the two values the key's note names.
+  bool is_hub_noted = false;
+  bool is_edge_noted = false;
+  bool is_fetched = false;  // As in that note.
 };
 
 enum class Deed {
   kNothing,
   kPutAtHub,
+  kSupersede,  // Likewise, and sets the hub's value aside there.
   kDeleteAtHub,
   kPruneAtHub,  // Deletes it there, and keeps a copy at the edge.
   kPutAtEdge,
   kDeleteAtEdge,
   kFetch,     // Puts it at the edge, unless a client has written it meanwhile.
-  kReplace,   // Likewise, and keeps a copy of the edge's value.
-  kOverrule,  // The edge's value will be uploaded, so it keeps a copy of the hub's.
-  kCount,
+  kNote,      // Notes that both have the value.
+  kReplace,   // Makes the edge equal to the hub, likewise, and keeps a copy of the edge's value.
+  kYield,     // The same, but first sets the edge's value aside at the hub.
+  kOverrule,  // The edge's record will be uploaded, so both set the hub's value aside.
+  kDrop,      // Deletes a fetched value at the edge, and keeps a copy of what the hub will lose.
+  kCountConflict,
+  kCountDoomed,  // The edge would delete it.
   kSkipDamaged,  // The hub cannot give the value that the edge needs.
   kSkipExpired,  // It has long expired by the edge's clock, but not by the hub's.
 };

@@ -1,7 +1,9 @@
 #include "node/mirror/key_plan.h"
 
 #include <cstdint>
+#include <utility>
 
+#include "base/digest.h"
 #include "gtest/gtest.h"
 
 namespace slipstream::node {
@@ -53,7 +55,7 @@ TEST(KeyPlanTest, PrunesOnlyKeysOfWhichTheEdgeKnowsNothing) {
 TEST(KeyPlanTest, OnlyPutsAtAHubThatKeepsTheHistory) {
   PlanTerms terms = TermsOf(Way::kUp);
   terms.keeps = terms.prunes = true;
-  for (const State state : {State::kUnknown, State::kDamaged, State::kDropped, State::kDeleted})
+  for (const State state : {State::kUnknown, State::kDropped, State::kDeleted})
     EXPECT_EQ(PlanKey(Both(state), terms), Deed::kNothing);
   KeySides expired = Both(State::kStored, 1);
   EXPECT_EQ(PlanKey(expired, terms), Deed::kPutAtHub);
@@ -64,14 +66,87 @@ TEST(KeyPlanTest, OnlyPutsAtAHubThatKeepsTheHistory) {
 TEST(KeyPlanTest, AsksForASideOnlyWhereTheHubHasMissedAWrite) {
   for (const State state : {State::kStored, State::kDeleted}) {
     PlanTerms terms = TermsOf(Way::kMerge);
-    EXPECT_EQ(PlanKey(Both(state), terms), Deed::kCount);
+    EXPECT_EQ(PlanKey(Both(state), terms), Deed::kCountConflict);
     terms.side = ResumeSide::kHub;
-    EXPECT_EQ(PlanKey(Both(state), terms), Deed::kReplace);
+    EXPECT_EQ(PlanKey(Both(state), terms), Deed::kYield);
     terms.side = ResumeSide::kEdge;
     EXPECT_EQ(PlanKey(Both(state), terms), Deed::kOverrule);
     terms.copied = kWritten;
     EXPECT_EQ(PlanKey(Both(state), terms), Deed::kReplace);
   }
+}
+
+TEST(KeyPlanTest, FetchesADamagedValueOnlyIfTheHubHasTheSame) {
+  KeySides key = Both(State::kDamaged);
+  for (const auto& [way, keeps] :
+       {std::pair(Way::kUp, false), std::pair(Way::kUp, true), std::pair(Way::kFetch, false)}) {
+    PlanTerms terms = TermsOf(way);
+    terms.keeps = keeps;
+    key.at_edge.digest = base::DigestOfValue("hub");
+    EXPECT_EQ(PlanKey(key, terms), Deed::kFetch);
+    key.at_edge.digest = base::DigestOfValue("unsent");
+    EXPECT_EQ(PlanKey(key, terms), Deed::kNothing);
+  }
+}
+
+TEST(KeyPlanTest, AStopFetchesOnlyWhatTheEdgeLacksAndNotesWhatBothHave) {
+  const PlanTerms terms = TermsOf(Way::kFetch);
+  EXPECT_EQ(PlanKey(Both(State::kUnknown), terms), Deed::kFetch);
+  EXPECT_EQ(PlanKey(Both(State::kDeleted), terms), Deed::kNothing);
+  KeySides key = Both(State::kStored);
+  EXPECT_EQ(PlanKey(key, terms), Deed::kNothing);
+  key.at_hub = key.at_edge.content;
+  EXPECT_EQ(PlanKey(key, terms), Deed::kNote);
+}
+
+TEST(KeyPlanTest, TheEdgeWinsWhereItHasHeldTheValueOfTheHub) {
+  for (const State state : {State::kStored, State::kDeleted}) {
+    KeySides key = Both(state);
+    key.is_hub_noted = true;
+    PlanTerms terms = TermsOf(Way::kMerge);
+    terms.side = ResumeSide::kHub;
+    EXPECT_EQ(PlanKey(key, terms), Deed::kNothing);
+  }
+}
+
+TEST(KeyPlanTest, TheHubWinsByItsAbsenceOnlyOverACleanValue) {
+  KeySides key{.at_edge = Both(State::kStored).at_edge};
+  PlanTerms terms = TermsOf(Way::kMerge);
+  EXPECT_EQ(PlanKey(key, terms), Deed::kNothing);
+  key.is_edge_noted = true;
+  EXPECT_EQ(PlanKey(key, terms), Deed::kReplace);
+  key.is_edge_noted = false;
+  terms.copied = kWritten;
+  EXPECT_EQ(PlanKey(key, terms), Deed::kReplace);
+  terms.asks_first = true;
+  EXPECT_EQ(PlanKey(key, terms), Deed::kCountDoomed);
+  terms.keeps = true;
+  EXPECT_EQ(PlanKey(key, terms), Deed::kNothing);
+}
+
+TEST(KeyPlanTest, KeepingTheEdgeDropsWhatWasFetchedAndSetsOtherValuesAside) {
+  PlanTerms terms = TermsOf(Way::kMerge);
+  terms.side = ResumeSide::kEdgeOnly;
+  terms.copied = kWritten;
+  KeySides key = Both(State::kStored);
+  EXPECT_EQ(PlanKey(key, terms), Deed::kOverrule);
+  EXPECT_EQ(PlanKey(Both(State::kUnknown), terms), Deed::kNothing);
+  key.at_hub = key.at_edge.content;
+  key.is_edge_noted = key.is_hub_noted = true;
+  EXPECT_EQ(PlanKey(key, terms), Deed::kNothing);
+  key.is_fetched = true;
+  EXPECT_EQ(PlanKey(key, terms), Deed::kDrop);
+}
+
+TEST(KeyPlanTest, AHistorySetsAsideAValueFromBeforeTheLastResume) {
+  PlanTerms terms = TermsOf(Way::kUp);
+  terms.keeps = true;
+  terms.resumed = 10;
+  KeySides key = Both(State::kStored);
+  key.at_hub = KeyContent{"hub", 0, 9};
+  EXPECT_EQ(PlanKey(key, terms), Deed::kSupersede);
+  key.at_hub = KeyContent{"hub", 0, 11};
+  EXPECT_EQ(PlanKey(key, terms), Deed::kPutAtHub);
 }
 
 TEST(KeyPlanTest, MakesADownloadLikeTheHub) {
@@ -82,7 +157,7 @@ TEST(KeyPlanTest, MakesADownloadLikeTheHub) {
   EXPECT_EQ(PlanKey(key, TermsOf(Way::kDown)), Deed::kNothing);
   key.at_hub.reset();
   EXPECT_EQ(PlanKey(key, TermsOf(Way::kDown)), Deed::kDeleteAtEdge);
-  EXPECT_EQ(PlanKey(key, TermsOf(Way::kCount)), Deed::kCount);
+  EXPECT_EQ(PlanKey(key, TermsOf(Way::kCount)), Deed::kCountDoomed);
 }
 
 TEST(KeyPlanTest, SkipsADownloadThatIsDamagedOrHasLongExpired) {

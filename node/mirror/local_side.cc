@@ -54,7 +54,18 @@ void TakeLocalSteps(std::shared_ptr<Call> call, Step step, Reply reply) {
 
 MaybeContent ContentOf(storage::ReadResult read) {
   if (!read.found) return absl::nullopt;
-  return KeyContent{.value = std::move(read.value), .expires_at_ms = read.expires_at_ms};
+  return KeyContent{
+      .value = std::move(read.value), .expires_at_ms = read.expires_at_ms, .hlc = read.version.hlc};
+}
+
+// It may wait for the disk.
+absl::StatusOr<KeyRecord> DamagedRecordOf(absl::string_view key, const ReadView& view) {
+  using State = KeyRecord::State;
+  SLIP_ASSIGN_OR_RETURN(const absl::optional<storage::Entry> entry, view.GetDamaged(key));
+  if (!entry.has_value()) return KeyRecord{.state = State::kDamaged};
+  if (entry->tombstone) return KeyRecord{.state = State::kDeleted, .hlc = entry->version.hlc};
+  return KeyRecord{
+      State::kDamaged, {"", entry->expires_at_ms}, entry->version.hlc, entry->value_digest};
 }
 
 // `read` is of a client, to whom all that has expired is absent. It may wait for the disk.
@@ -63,7 +74,7 @@ absl::StatusOr<KeyRecord> RecordOf(storage::ReadResult read, absl::string_view k
   using State = KeyRecord::State;
   if (!read.found && read.version.hlc != 0) {
     absl::StatusOr<storage::ReadResult> timeless = view.GetExpired(key);
-    if (absl::IsDataLoss(timeless.status())) return KeyRecord{.state = State::kDamaged};
+    if (absl::IsDataLoss(timeless.status())) return DamagedRecordOf(key, view);
     SLIP_ASSIGN_OR_RETURN(read, std::move(timeless));
   }
   const State state = read.found                ? State::kStored
@@ -225,11 +236,16 @@ void LocalSide::ReadRecords(std::vector<std::string> keys, Reply<std::vector<Key
     }
     return records;
   };
+  const auto step_at_damage = [](Call& own) -> absl::StatusOr<absl::optional<Records>> {
+    SLIP_ASSIGN_OR_RETURN(KeyRecord record,
+                          DamagedRecordOf(own.work.keys[0], own.consistency.service().Read()));
+    return Records{std::move(record)};
+  };
   const auto call =
       std::make_shared<Call>(service_, is_gone_, gossip::Level::kQuorum, Reading{std::move(keys)});
   const auto go_on = [=](absl::StatusOr<std::vector<storage::ReadResult>> reads) {
     if (absl::IsDataLoss(reads.status()) && call->work.keys.size() == 1)
-      return reply(Records{{.state = KeyRecord::State::kDamaged}});
+      return TakeLocalSteps(call, step_at_damage, reply);
     if (!reads.ok()) return reply(reads.status());
     call->work.reads = *std::move(reads);
     TakeLocalSteps(call, step, reply);
@@ -244,9 +260,16 @@ void LocalSide::ListWrites(const storage::ListRange& range, base::Hlc after, Rep
                                                        ListCursor::Expired::kShown));
     if (!page.is_last && page.last_key.empty()) return absl::nullopt;
     Writes found;
-    for (ListItem& item : page.items) {
-      if (item.version.hlc > after)
-        found.writes.push_back({std::move(item.key), item.version.hlc, item.expires_at_ms});
+    std::vector<absl::string_view> keys;
+    for (const ListItem& item : page.items) {
+      if (item.version.hlc > after) keys.push_back(item.key);
+    }
+    SLIP_ASSIGN_OR_RETURN(const auto entries, own.consistency.service().Read().GetEntries(keys));
+    for (size_t index = 0; index < keys.size(); ++index) {
+      const absl::optional<storage::Entry>& entry = entries[index];
+      if (!entry.has_value() || entry->tombstone) continue;
+      found.writes.push_back({std::string(keys[index]), entry->version.hlc, entry->expires_at_ms});
+      if (!entry->value_dropped) found.writes.back().digest = entry->value_digest;
     }
     if (!page.is_last) found.rest = {page.last_key + '\0', end};
     return found;

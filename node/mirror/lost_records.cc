@@ -54,11 +54,14 @@ absl::StatusOr<std::map<std::string, std::string>> MarkedPairings(Replica& repli
   for (ListPage page; !page.is_last;) {
     SLIP_ASSIGN_OR_RETURN(page, list.Next({}, now));
     for (const ListItem& item : page.items) {
+      if (absl::StrContains(item.key, ',')) continue;  // A note.
       SLIP_ASSIGN_OR_RETURN(const std::string value, ValueOrNothing(replica, item.key, now));
       absl::optional<Pairing> pairing = ParsePairing(value);
       if (!pairing.has_value()) continue;
       if (pairing->anchor.direction == MirrorDirection::kUpload) {
-        pairing->anchor.generation = {};
+        pairing->is_suspect = true;
+        // What it has lost may be among the keys that it had fetched.
+        if (pairing->stage == MirrorStage::kFetched) pairing->stage = MirrorStage::kCopying;
       } else if (is_of_log) {
         pairing->stage = MirrorStage::kFilling;
       } else {

@@ -2,12 +2,22 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
 #include <utility>
+#include <variant>
+#include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "absl/types/optional.h"
 #include "base/check.h"
 #include "base/error_reason.h"
 #include "node/mirror/anchor.h"
+#include "node/mirror/run_state.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {
@@ -17,6 +27,7 @@ constexpr absl::Duration kFirstPause = absl::Milliseconds(200);
 constexpr int kCostlyPauseFactor = 12;
 constexpr int kRefusalsPerNode = 8;
 constexpr double kRefusalGrowth = 1.25;
+constexpr absl::Duration kUndoMemory = absl::Hours(25);  // A nightly job is noticed too.
 
 // Whether only somebody's deed will end `status`.
 bool IsRefusal(const absl::Status& status) {
@@ -44,13 +55,26 @@ Mirror::Mirror(const MirrorOptions& options, MirrorHost* host, base::Random rng)
 
 MirrorReport Mirror::Report() {
   edge_->FlushWatch();
-  MirrorReport report = state_.report;
+  MirrorReport report;
+  static_cast<MirrorProgress&>(report) = state_.progress;
+  report.mirrored = mirrored();
+  report.keeps = state_.keeps;
+  report.phase = state_.phase();
+  report.problem = ProblemOf(state_.run);
+  report.gap_cause = state_.gap_cause();
+  if (const auto* const stopped = std::get_if<Stopped>(&state_.run)) {
+    report.stop_id = stopped->stop_id;
+    report.questions = state_.questions;
+  }
   report.waiting_count = state_.dirty.size();
+  report.has_more_waiting = state_.dirty.has_overflowed();
   if (const DirtySet::Entry* const oldest = state_.dirty.oldest()) {
     report.waiting_since = oldest->since;
     if (mirrored().uploads()) report.root.reset();
   }
   if (report.phase == MirrorPhase::kFollowing) report.pause = absl::ZeroDuration();
+  report.keeps_undoing =
+      mirrored().uploads() && state_.host.Now() - report.undone_before_at < kUndoMemory;
   return report;
 }
 
@@ -58,21 +82,20 @@ absl::Status Mirror::Resume(const ResumeOrder& order) {
   if (order.side == ResumeSide::kEdgeOnly && !mirrored().uploads()) {
     return absl::InvalidArgumentError("only an upload can keep the edge's keys");
   }
-  MirrorReport& report = state_.report;
-  if (report.phase != MirrorPhase::kStopped && !state_.resume.has_value()) {
+  if (state_.phase() != MirrorPhase::kStopped && !state_.resume.has_value()) {
     return absl::FailedPreconditionError(absl::StrCat(InWords(mirrored()), " is not stopped"));
   }
   run_.reset();  // It may refer to an earlier order.
   state_.resume = order;
-  state_.resume_error = report.problem = absl::OkStatus();
-  report.phase = MirrorPhase::kConnecting;
-  report.conflict_count = 0;
+  state_.resume_error = absl::OkStatus();
+  state_.questions = {};
+  state_.Take(OrderTaken());
   StartOver();
   return absl::OkStatus();
 }
 
 void Mirror::StartOver() {
-  state_.report.pause = absl::ZeroDuration();
+  state_.progress.pause = absl::ZeroDuration();
   BeginRun();
 }
 
@@ -92,25 +115,18 @@ void Mirror::Recall(const absl::StatusOr<std::vector<MaybeContent>>& read) {
       read.ok() && read->front().has_value() ? ParsePairing(read->front()->value) : absl::nullopt;
   const Pairing pairing = found.value_or(Pairing());
   if (pairing.agreed_at_ms != 0)
-    state_.report.agreed_at = absl::FromUnixMillis(static_cast<int64_t>(pairing.agreed_at_ms));
+    state_.progress.agreed_at = absl::FromUnixMillis(static_cast<int64_t>(pairing.agreed_at_ms));
   state_.stage = pairing.stage;
-  const bool is_whole =
-      pairing.stage != MirrorStage::kFilling && (mirrored().uploads() || pairing.agreed_at_ms != 0);
-  if (!is_whole) {
-    if (!mirrored().uploads() &&
-        (pairing.stage == MirrorStage::kFilling || absl::IsDataLoss(read.status())))
-      state_.report.gap_cause = GapCause::kLostRecords;
-    state_.SetGaps({mirrored().range()});
-  } else if (found.has_value()) {
-    state_.SetGaps({});
-  }
+  using Read = absl::StatusOr<absl::optional<Pairing>>;
+  state_.Cover(CoverageOf(mirrored().direction, read.ok() ? Read(found) : Read(read.status())));
   WatchEdge();
   if (mirrored().uploads()) {
-    state_.report.keeps = pairing.anchor.keeps;
+    state_.keeps = pairing.anchor.keeps;
     state_.copied = pairing.copied_hlc;
     if (pairing.anchor.keeps) state_.proved = pairing.copied_hlc;
     // A pairing of version 0.4.0 has only the time.
-    const base::Hlc agreed = base::HlcFromTime(state_.report.agreed_at.value_or(absl::UnixEpoch()));
+    const base::Hlc agreed =
+        base::HlcFromTime(state_.progress.agreed_at.value_or(absl::UnixEpoch()));
     FindBacklog(mirrored().range(), pairing.copied_hlc != 0 ? pairing.copied_hlc : agreed);
   }
   Tick();
@@ -132,9 +148,7 @@ void Mirror::WatchEdge() {
 void Mirror::FindBacklog(const storage::ListRange& range, base::Hlc after) {
   const auto take = [this, after](absl::StatusOr<EdgeSide::Writes> found) {
     if (!found.ok()) return;
-    const MirrorReport& report = state_.report;
-    const bool is_running =
-        report.phase == MirrorPhase::kCatchingUp || report.phase == MirrorPhase::kFollowing;
+    const bool is_running = std::holds_alternative<Following>(state_.run);
     for (EdgeSide::Writes::Write& each : found->writes) {
       if (!is_running || storage::IsExpired(each.expires_at_ms, state_.host.Now()))
         state_.dirty.Add(std::move(each.key), base::TimeFromHlc(each.hlc));
@@ -151,42 +165,38 @@ void Mirror::Tick() {
     // A clock that is set brings keys back or takes them away, and no watch tells of that.
     if (absl::AbsDuration(ticked_at_ - before) > state_.options.clock_skew_max) StartOver();
     if (mirrored().uploads()) edge_->FlushWatch();
-    if (!state_.gaps.has_value() && !state_.report.problem.ok()) state_.SetGaps({});
+    if (!ProblemOf(state_.run).ok()) state_.Take(HubGivenUp());
     Tick();
   });
 }
 
 void Mirror::SetHold() {
   if (!mirrored().uploads()) return;
-  edge_->SetHold(mirrored().range(), {.tombstones_after = state_.proved,
-                                      .values_after = state_.copied,
-                                      .is_firm = state_.report.keeps});
+  edge_->SetHold(
+      mirrored().range(),
+      {.tombstones_after = state_.proved, .values_after = state_.copied, .is_firm = state_.keeps});
 }
 
 void Mirror::OnRunEnded(const absl::Status& status) {
   const MirrorOptions& options = state_.options;
-  MirrorReport& report = state_.report;
+  absl::Duration& pause = state_.progress.pause;
   // One bad node is no hub out of reach. So a new disk tries three times, or until the next tick.
-  if (!state_.gaps.has_value() && (IsRefusal(status) || report.pause >= 2 * kFirstPause))
-    state_.SetGaps({});
-  if (status.ok() || report.phase == MirrorPhase::kFollowing) report.pause = absl::ZeroDuration();
+  if (IsRefusal(status) || pause >= 2 * kFirstPause) state_.Take(HubGivenUp());
+  if (status.ok() || state_.phase() == MirrorPhase::kFollowing) pause = absl::ZeroDuration();
   if (IsRefusal(status)) {
-    report.pause = PauseAfterRefusal(report.pause, options);
+    pause = PauseAfterRefusal(pause, options);
     // Else a fleet with one wrong setting would keep the hub busy with handshakes.
-    if (run_ != nullptr && report.pause > options.pause_max && !state_.rng.OneIn(kRefusalsPerNode))
+    if (run_ != nullptr && pause > options.pause_max && !state_.rng.OneIn(kRefusalsPerNode))
       run_->KeepNode();
   } else {
-    const bool was_in_vain = report.phase == MirrorPhase::kCatchingUp;
-    report.pause = std::min(std::max(2 * report.pause, kFirstPause),
-                            options.pause_max * (was_in_vain ? kCostlyPauseFactor : 1));
+    const bool was_in_vain = state_.phase() == MirrorPhase::kCatchingUp;
+    pause = std::min(std::max(2 * pause, kFirstPause),
+                     options.pause_max * (was_in_vain ? kCostlyPauseFactor : 1));
   }
-  if (report.phase != MirrorPhase::kStopped) {
-    report.phase = MirrorPhase::kConnecting;
-    report.problem = status;
-  }
+  state_.Take(RunEnded{status});
   pause_.emplace(state_.host.executor());
   pause_->After(absl::ZeroDuration(), [this] { run_.reset(); });  // The run is the caller.
-  pause_->After(report.pause * (0.5 + state_.rng.Fraction() / 2), [this] { BeginRun(); });
+  pause_->After(pause * (0.5 + state_.rng.Fraction() / 2), [this] { BeginRun(); });
 }
 
 }  // namespace slipstream::node

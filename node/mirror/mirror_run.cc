@@ -1,6 +1,7 @@
 #include "node/mirror/mirror_run.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -8,7 +9,12 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "node/mirror/download_follower.h"
 #include "node/mirror/inheritance.h"
+#include "node/mirror/notes.h"
+#include "node/mirror/run_state.h"
+#include "node/mirror/upload_follower.h"
 
 namespace slipstream::node {
 namespace {
@@ -23,7 +29,7 @@ constexpr absl::Duration kSetBackMin = absl::Seconds(1);
 
 void NoteNews(MirrorSide::News news, SideRole role, MirrorState& state) {
   // The hub's keys do not wait at a stopped edge, and its next run compares anyway.
-  if (role == SideRole::kCopy && state.report.phase == MirrorPhase::kStopped) return;
+  if (role == SideRole::kCopy && state.phase() == MirrorPhase::kStopped) return;
   const absl::Time now = state.host.Now();
   for (KeyAndVersion& change : news.changes) {
     if (role == SideRole::kOwner) {
@@ -51,7 +57,7 @@ MirrorRun::MirrorRun(MirrorState* state, std::unique_ptr<MirrorSide> hub, Callba
 }
 
 void MirrorRun::Step() {
-  if (follower_.has_value()) follower_->Step();
+  if (follower_ != nullptr) follower_->Step();
 }
 
 void MirrorRun::WatchHub() {
@@ -63,7 +69,7 @@ void MirrorRun::WatchHub() {
         news.moment != 0 && base::TimeFromHlc(std::exchange(*last_moment, news.moment)) >
                                 base::TimeFromHlc(news.moment) + kSetBackMin;
     const bool has_missed = has_begun_ && (news.is_first || news.fell_behind || is_set_back);
-    if (has_missed && !state_.report.keeps) state_.dirty.MarkIncomplete();
+    if (has_missed) state_.dirty.MarkIncomplete();
     if (has_stopped_ && !mirrored_.uploads() && (has_missed || !news.changes.empty()))
       time_left_ = std::min(time_left_, kStoppedLookDelay);
     NoteNews(std::move(news), mirrored_.uploads() ? SideRole::kCopy : SideRole::kOwner, state_);
@@ -81,8 +87,8 @@ void MirrorRun::Tick() {
     if ((time_left_ -= state_.options.tick()) <= absl::ZeroDuration())
       return callbacks_.End(absl::OkStatus());
     Tick();
-    const bool is_at_rest = has_stopped_ || (follower_.has_value() && follower_->is_at_rest());
-    if (follower_.has_value()) follower_->Tick();
+    const bool is_at_rest = has_stopped_ || (follower_ != nullptr && follower_->is_at_rest());
+    if (follower_ != nullptr) follower_->Tick();
     silence_.Tick(is_at_rest ? Silence::Mirror::kAtRest : Silence::Mirror::kWaiting);
   });
 }
@@ -92,15 +98,16 @@ void MirrorRun::ReadStart() {
             .anchor = fence_.anchor(),
             .pairing = fence_.pairing(),
             .roots = {.cluster_id = fence_.cluster_id()},
-            .was_stopped = state_.report.phase == MirrorPhase::kStopped};
+            .was_stopped = state_.phase() == MirrorPhase::kStopped};
   if (IsPaired(start_) && start_.pairing->anchor.generation == state_.confirmed)
     start_.pairing->is_confirmed = true;
   const Pairing own = IsPaired(start_) ? *start_.pairing : Pairing();
-  state_.report.keeps = mirrored_.uploads() && (start_.anchor.keeps || own.anchor.keeps);
+  state_.keeps = mirrored_.uploads() && (start_.anchor.keeps || own.anchor.keeps);
   // The hub's history may be long, and its root decides nothing.
-  if (own.anchor.keeps && own.anchor.generation != Generation()) return StartUpload();
+  if (own.anchor.keeps && own.anchor.generation != Generation() && !own.is_suspect)
+    return StartUpload();
   state_.dirty.NoteSearchBegins();
-  if (state_.report.keeps) state_.dirty.MarkIncomplete();
+  if (state_.keeps) state_.dirty.MarkIncomplete();
   ReadRoots(sides_, mirrored_.range(), [this](const MirrorRoots& roots) {
     start_.roots = roots;
     if (mirrored_.uploads()) return StartUpload();
@@ -116,7 +123,7 @@ void MirrorRun::StartDownload() {
   if (!state_.resume.has_value()) {
     if (NeedsDoomedCount(start_)) {
       errand_.emplace(Way::kCount, &state_, sides_, &fence_, [this] {
-        start_.doomed_count = errand_->copier().counted();
+        start_.doomed_count = errand_->copier().questions().doomed_count;
         errand_.reset();
         StartDownload();
       });
@@ -125,80 +132,95 @@ void MirrorRun::StartDownload() {
     if (const absl::Status verdict = CheckStart(start_); !verdict.ok()) return Stop(verdict);
   }
   if (!IsPaired(start_) && start_.roots.edge.count == 0) {
-    state_.report.agreed_at.reset();
-    state_.SetGaps({mirrored_.range()});
+    state_.progress.agreed_at.reset();
+    state_.Take(FoundEmptyCopy());
   }
   Follow();
 }
 
 void MirrorRun::StartUpload() {
   const Pairing own = IsPaired(start_) ? *start_.pairing : Pairing();
-  state_.copied = own.anchor.keeps == state_.report.keeps ? own.copied_hlc : 0;
+  state_.copied = own.anchor.keeps == state_.keeps ? own.copied_hlc : 0;
   state_.stage = own.stage;
-  if (NeedsFilling(start_) && !state_.resume.has_value()) return Fill();
-  if (!state_.gaps.has_value()) state_.SetGaps({});
-  if (const absl::Status verdict = CheckStart(start_); !verdict.ok()) {
-    state_.needs_proof = true;  // Another disk may have sent puts.
-    return state_.resume.has_value() ? ResumeUpload() : Stop(verdict);
-  }
-  if (!IsPaired(start_) && start_.roots.edge.count == 0) state_.report.agreed_at.reset();
-  if (!IsPaired(start_) || own.anchor.generation == Generation()) return Follow();
+  state_.is_suspect = own.is_suspect;
+  state_.resumed = own.resumed_hlc;
+  if (const absl::Status verdict = CheckStart(start_); !verdict.ok() || NeedsFetch(start_))
+    return StartStopped(verdict);
+  state_.is_suspect = false;
+  if (state_.stage == MirrorStage::kFetched) state_.stage = MirrorStage::kCopying;
+  if (!IsPaired(start_) && start_.roots.edge.count == 0) state_.progress.agreed_at.reset();
+  const auto follow = [this] { Notes(&state_, &fence_).Clear(sides_, [this] { Follow(); }); };
+  const Generation generation = own.anchor.generation;
+  if (generation == Generation()) return follow();
   // The hub has missed the last generation, or was restored.
-  const bool has_gone_back = HasHubGoneBack(start_);
-  Generation generation = own.anchor.generation;
-  // No root checks a history. So a clone must not find its generation there again, and rely on it.
-  if (has_gone_back && state_.report.keeps) generation = {generation.count + 1, state_.rng.Next()};
-  const auto raise = [this, generation] { fence_.SwapAnchor(generation, [this] { Follow(); }); };
-  // A hub that has missed a generation looks like a copy that lacks the batch before that, too.
-  const bool may_lack_keys = has_gone_back || start_.anchor.generation != generation;
-  if (may_lack_keys && state_.report.keeps) state_.dirty.MarkIncomplete();
-  if (!has_gone_back) return raise();
+  const auto raise = [this, generation, follow] { fence_.SwapAnchor(generation, follow); };
+  if (!HasHubGoneBack(start_)) return raise();
   // First, as the hub shows no sign of it afterwards.
   state_.copied = state_.proved = 0;
   state_.needs_proof = true;
   fence_.PairWith(generation, raise);
 }
 
+void MirrorRun::StartStopped(const absl::Status& why) {
+  state_.needs_proof = true;  // Another disk may have sent puts.
+  const auto go_on = [this, why] {
+    if (state_.resume.has_value()) return ResumeUpload();
+    NeedsFetch(start_) ? Fetch() : Stop(why);
+  };
+  if (!IsPaired(start_) || !HasHubGoneBack(start_)) return go_on();
+  // That such a hub lacks a key proves no delete. A resume would hide that it has gone back.
+  state_.copied = state_.proved = 0;
+  // Notes do not count with another cluster, so they are taken again.
+  if (start_.pairing->cluster_id != fence_.cluster_id() && state_.stage == MirrorStage::kFetched)
+    start_.pairing->stage = state_.stage = MirrorStage::kCopying;
+  fence_.PairWith(start_.pairing->anchor.generation, go_on);
+}
+
 void MirrorRun::Stop(const absl::Status& why) {
   has_stopped_ = true;
-  MirrorReport& report = state_.report;
-  report.phase = MirrorPhase::kStopped;
-  report.problem = state_.resume_error.ok() ? why : state_.resume_error;
-  report.stop_id = StopIdOf(start_, mirrored_.prefix, edge_->facts().node_id);
-  report.root.reset();
+  state_.progress.root.reset();
+  state_.Take(StopFound{state_.resume_error.ok() ? why : state_.resume_error,
+                        StopIdOf(start_, mirrored_.prefix, edge_->facts().node_id)});
 }
 
 void MirrorRun::Follow() {
-  state_.report.phase = MirrorPhase::kCatchingUp;
-  state_.report.problem = state_.resume_error = absl::OkStatus();
+  state_.Take(FollowBegan());
+  state_.resume_error = absl::OkStatus();
+  state_.questions = {};
   fence_.Pair([this] {
     state_.resume.reset();
-    follower_.emplace(&state_, sides_, &fence_);
-    state_.report.keeps ? follower_->Step() : follower_->Compare(start_.roots);
+    if (mirrored_.uploads()) {
+      follower_ = std::make_unique<UploadFollower>(&state_, sides_, &fence_);
+    } else {
+      follower_ = std::make_unique<DownloadFollower>(&state_, sides_, &fence_);
+    }
+    state_.keeps ? follower_->Step() : follower_->Compare(start_.roots);
   });
 }
 
-// It takes no generation, as another disk may be the right one.
-void MirrorRun::Fill() {
-  state_.SetGaps({mirrored_.range()});
-  state_.report.phase = MirrorPhase::kCatchingUp;
-  state_.report.problem = absl::OkStatus();
-  state_.stage = MirrorStage::kFilling;
-  const auto end = [this] {
-    state_.stage = MirrorStage::kCopying;
-    fence_.PairWith({}, [this] {
-      state_.SetGaps(errand_->copier().skipped().Gaps(mirrored_.range()));
+// It takes no generation, as another disk may be the right one. The mark stays too: what the hub
+// has not had must go on looking so.
+void MirrorRun::Fetch() {
+  state_.keeps ? state_.Take(MergeBegan()) : state_.Take(FillBegan());
+  state_.stage = FetchStageOf(start_);
+  // Else its new pairing would pass for that of the first uploader.
+  if (!IsPaired(start_)) state_.is_suspect = state_.stage != MirrorStage::kFilling;
+  const Generation own = IsPaired(start_) ? start_.pairing->anchor.generation : Generation();
+  const auto end = [this, own] {
+    state_.stage = MirrorStage::kFetched;
+    fence_.PairWith(own, [this] {
+      state_.Take(PassEnded{errand_->copier().skipped().Gaps(mirrored_.range())});
       callbacks_.End(absl::OkStatus());
     });
   };
-  fence_.PairWith({}, [this, end] { errand_.emplace(Way::kMerge, &state_, sides_, &fence_, end); });
+  fence_.PairWith(own,
+                  [this, end] { errand_.emplace(Way::kFetch, &state_, sides_, &fence_, end); });
 }
 
 // The new generation stops every other disk. This one stores it last, so that a crash before then
 // leaves the mirror stopped.
 void MirrorRun::ResumeUpload() {
-  state_.report.phase = MirrorPhase::kCatchingUp;
-  state_.report.problem = absl::OkStatus();
+  state_.Take(MergeBegan());
   ResumeOrder& order = *state_.resume;
   const Generation present = fence_.anchor().generation;
   if (order.own != present) {
@@ -208,31 +230,30 @@ void MirrorRun::ResumeUpload() {
   }
   fence_.SwapAnchor(*order.own, [this, &order] {
     order.expected = order.own;
-    if (order.side != ResumeSide::kEdgeOnly) {
-      errand_.emplace(Way::kMerge, &state_, sides_, &fence_, [this] { EndMerge(); });
-      return;
-    }
-    state_.stage = MirrorStage::kPruning;
-    if (state_.report.keeps) state_.copied = 0;  // No comparison finds what the hub has replaced.
-    PairAndEnd();
+    if (state_.keeps) state_.resumed = fence_.anchor_hlc();
+    errand_.emplace(Way::kMerge, &state_, sides_, &fence_, [this] { EndMerge(); });
   });
 }
 
 // The upload would put its own value over any that the merge has not seen.
 void MirrorRun::EndMerge() {
-  if (errand_->search().has_missed_damage()) {
+  const bool keeps_edge = state_.resume->side == ResumeSide::kEdgeOnly;
+  if (errand_->search().has_missed_damage() && !keeps_edge) {
     return callbacks_.End(absl::UnavailableError(
         "the resume waits until a damaged key of the hub is healed or deleted"));
   }
   const Copier& copier = errand_->copier();
   if (!copier.skipped().problem().ok()) return GiveUpResume(copier.skipped().problem());
-  if (copier.counted() > 0) {
-    state_.report.conflict_count = copier.counted();
-    return GiveUpResume(absl::FailedPreconditionError(
-        absl::StrCat("it names no side, and the edge has other values than the hub for keys: ",
-                     copier.counted())));
+  state_.questions = copier.questions();
+  if (const uint64_t count = state_.questions.conflict_count; count > 0) {
+    return GiveUpResume(absl::FailedPreconditionError(absl::StrCat(
+        "it names no side, and the edge has other values than the hub for keys: ", count)));
   }
-  state_.stage = MirrorStage::kCopying;
+  if (const uint64_t count = state_.questions.doomed_count; count > 0) {
+    return GiveUpResume(absl::FailedPreconditionError(absl::StrCat(
+        "it may delete nothing, and the edge has keys that were deleted at the hub: ", count)));
+  }
+  state_.stage = keeps_edge ? MirrorStage::kPruning : MirrorStage::kCopying;
   PairAndEnd();
 }
 
@@ -244,8 +265,7 @@ void MirrorRun::GiveUpResume(const absl::Status& why) {
 }
 
 void MirrorRun::PairAndEnd() {
-  // Another disk may have written over keys that have left the set.
-  state_.dirty.MarkIncomplete();
+  state_.is_suspect = false;
   fence_.Pair([this] {
     state_.resume.reset();
     callbacks_.End(absl::OkStatus());

@@ -42,9 +42,10 @@ class MirrorRun {
   void ReadStart();
   void StartDownload();
   void StartUpload();
+  void StartStopped(const absl::Status& why);
   void Stop(const absl::Status& why);
   void Follow();
-  void Fill();
+  void Fetch();
   void ResumeUpload();
   void EndMerge();
   void GiveUpResume(const absl::Status& why);
@@ -60,7 +61,7 @@ class MirrorRun {
   Silence silence_;
   MirrorStart start_;
   absl::optional<Errand> errand_;
-  absl::optional<Follower> follower_;
+  std::unique_ptr<Follower> follower_;
   bool has_begun_ = false;
   bool has_stopped_ = false;
   absl::Duration time_left_;  // Counted in ticks, as the wall clock may jump.

@@ -6,6 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -22,6 +24,7 @@
 #include "node/mirror/edge_side.h"
 #include "node/mirror/key_plan.h"
 #include "node/mirror/prefixes.h"
+#include "node/mirror/run_state.h"
 #include "node/read/gaps.h"
 
 namespace slipstream::node {
@@ -65,38 +68,39 @@ class MirrorHost {
                        GapCause cause) = 0;
 };
 
-// As MirrorPhase in admin.proto.
-enum class MirrorPhase { kConnecting, kCatchingUp, kFollowing, kStopped };
-
 // An operator's order, until it is carried out or given up.
 struct ResumeOrder {
   ResumeSide side = ResumeSide::kHub;
   absl::optional<Generation> expected = {};  // It counts only while the anchor has this one,
   absl::optional<Generation> own = {};       // or the one that the mirror has sent for it.
+  bool asks_first = false;                   // It stops again rather than delete keys at the edge.
 };
 
-// As MirrorStatus in admin.proto.
-struct MirrorReport {
+// What a merge has left for an operator to decide.
+struct MergeQuestions {
+  static constexpr size_t kNamedMax = 3;
+
+  uint64_t conflict_count = 0;
+  std::vector<std::string> conflicts = {};  // The first of those keys.
+  uint64_t doomed_count = 0;                // Keys that the edge would delete, as the hub has.
+};
+
+// What a mirror has achieved. No rule but the pauses and the pairing's time depends on it.
+struct MirrorProgress {
   // 0 stands for never.
   uint64_t agreed_at_ms() const {
     return agreed_at.has_value() ? std::max<int64_t>(1, absl::ToUnixMillis(*agreed_at)) : 0;
   }
 
-  MirroredPrefix mirrored;
-  bool keeps = false;
-  MirrorPhase phase = MirrorPhase::kConnecting;
-  absl::Status problem = {};
-  GapCause gap_cause = GapCause::kNotCopied;  // kLostRecords only while that gap lasts.
-  absl::Duration pause = {};                  // Between its runs, while those fail.
-  uint64_t stop_id = 0;
-  uint64_t conflict_count = 0;
-  uint64_t waiting_count = 0;
-  absl::optional<absl::Time> waiting_since = {};
+  absl::Duration pause = {};  // Between its runs, while those fail.
   absl::optional<absl::Time> agreed_at = {};
   absl::optional<RangeDigest> root = {};
   base::Hlc confirmed = 0;  // Of a download: the moment of its hub node that it has reached.
   uint64_t copied_count = 0;
   uint64_t undone_count = 0;
+  // When the last batch and the one before it have undone writes in the copy.
+  absl::Time undone_at = absl::InfinitePast();
+  absl::Time undone_before_at = absl::InfinitePast();
   uint64_t expired_count = 0;
   uint64_t fetched_count = 0;  // Of an upload: the keys that the edge has got from the hub.
   // The keys that it has deleted in the copy: a download while it caught up, an upload without a
@@ -104,32 +108,54 @@ struct MirrorReport {
   uint64_t pruned_count = 0;
 };
 
+// As MirrorStatus in admin.proto.
+struct MirrorReport : MirrorProgress {
+  MirroredPrefix mirrored;
+  bool keeps = false;
+  MirrorPhase phase = MirrorPhase::kConnecting;
+  absl::Status problem = {};
+  GapCause gap_cause = GapCause::kNotCopied;  // kLostRecords only while that gap lasts.
+  uint64_t stop_id = 0;
+  MergeQuestions questions = {};
+  uint64_t waiting_count = 0;
+  bool has_more_waiting = false;  // More keys wait than it has counted.
+  absl::optional<absl::Time> waiting_since = {};
+  bool keeps_undoing = false;  // An upload has lately undone writes at the hub more than once.
+};
+
 // Not thread-safe; owned by the mirror.
 struct MirrorState {
-  // Tells the host, if that is news.
-  void SetGaps(std::vector<storage::ListRange> ranges) {
-    if (gaps == ranges) return;
-    if (ranges != std::vector{options.mirrored.range()}) report.gap_cause = GapCause::kNotCopied;
-    host.SetGaps(options.mirrored, gaps.emplace(std::move(ranges)), report.gap_cause);
+  // These two alone change `run` and `coverage`. They tell the host if the gaps are new.
+  void Take(const RunEvent& event);
+  void Cover(Coverage next);
+  MirrorPhase phase() const { return PhaseOf(run); }
+  GapCause gap_cause() const {
+    return coverage.kind == Coverage::Kind::kLost ? GapCause::kLostRecords : GapCause::kNotCopied;
   }
 
   const MirrorOptions options;
   MirrorHost& host;
   base::Random rng;
   DirtySet dirty{options.dirty_bytes_max};
-  MirrorReport report = {.mirrored = options.mirrored};  // But for what waits.
-  absl::optional<std::vector<storage::ListRange>> gaps = {};
+  RunState run = {};
+  Coverage coverage = {};
+  MirrorProgress progress = {};
   absl::optional<ResumeOrder> resume = {};
-  absl::Status resume_error = {};             // Why the last one was given up.
+  absl::Status resume_error = {};             // Why the last one was given up,
+  MergeQuestions questions = {};              // and what it has left open.
   MirrorStage stage = MirrorStage::kCopying;  // As in its pairing, or ahead of that.
 
-  // The rest is of an upload.
-  base::Hlc copied = 0;                       // As in its pairing, or ahead of that.
+  // The rest is of an upload. The first four are as in its pairing, or ahead of that.
+  bool keeps = false;
+  base::Hlc copied = 0;
+  bool is_suspect = false;
+  base::Hlc resumed = 0;
   absl::optional<Generation> confirmed = {};  // The hub has had it, which may not be stored yet.
   base::Hlc last_written = 0;                 // Of the keys that the watch has told of.
   // A put may have reached a hub node, or be on its way there, without the mirror's knowledge.
   bool needs_proof = true;
   base::Hlc proved = 0;  // No key that was deleted up to this HLC can show at the hub again.
+  std::set<std::string> checked_pages = {};  // Of a history: as ValueCheck::Memory.
 };
 
 }  // namespace slipstream::node

@@ -53,6 +53,12 @@ std::string RemovedAnchorKeyOf(absl::string_view prefix) {
   return AnchorKeyOf(prefix) + ",removed";
 }
 
+std::string ReplacedAtHubPrefixOf(absl::string_view prefix) {
+  return AnchorKeyOf(prefix) + ",replaced:";
+}
+
+std::string NotePrefixOf(absl::string_view prefix) { return PairingKeyOf(prefix) + ",note:"; }
+
 std::string OrderKeyOf(absl::string_view edge_name, uint64_t stop_id) {
   return absl::StrCat(kOrderPrefix, edge_name, "/", absl::Hex(stop_id, absl::kZeroPad16));
 }
@@ -85,6 +91,7 @@ std::vector<storage::ListRange> MirrorsOwnKeys(absl::Span<const MirroredPrefix> 
     if (!each.uploads()) ranges.push_back(each.range());
     const std::string pairing_key = PairingKeyOf(each.prefix);
     ranges.push_back({.first = pairing_key, .end = pairing_key + '\0'});
+    if (each.uploads()) ranges.push_back(storage::RangeOfPrefix(NotePrefixOf(each.prefix)));
   }
   return ranges;
 }

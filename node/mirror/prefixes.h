@@ -36,6 +36,8 @@ inline constexpr absl::string_view kAnchorPrefix = "mirror:";
 inline constexpr absl::string_view kEdgeRecordPrefix = "mirror-edge:";
 inline constexpr absl::string_view kOrderPrefix = "mirror-order:";
 inline constexpr absl::string_view kRenewalPrefix = "mirror-cert:";
+// At the hub: the authority that is to replace the present one. No edge's name has a comma.
+inline constexpr absl::string_view kNextAuthorityKey = "mirror-cert:,authority";
 // At the hub. No edge has an empty name, so this is no record.
 inline constexpr absl::string_view kRollCallKey = kEdgeRecordPrefix;
 // At the edge, before a mirrored prefix and before a key whose value a resume has replaced.
@@ -58,6 +60,11 @@ std::string PairingKeyOf(absl::string_view prefix);
 // holds the anchor while it is switched off.
 std::string BytesMaxKeyOf(absl::string_view prefix);
 std::string RemovedAnchorKeyOf(absl::string_view prefix);
+// At the hub, before the values that have lost their place there or at the edge. The grant for the
+// anchor covers them.
+std::string ReplacedAtHubPrefixOf(absl::string_view prefix);
+// At the edge, before the notes of a stopped upload.
+std::string NotePrefixOf(absl::string_view prefix);
 // What waits at the hub for one stop, and for one key of a certificate.
 std::string OrderKeyOf(absl::string_view edge_name, uint64_t stop_id);
 std::string RenewalKeyOf(absl::string_view edge_name, absl::string_view key_id);

@@ -12,34 +12,38 @@ Search::Search(MirrorState* state, const MirrorSides& sides, DirtySet* dirty,
       sides_(sides),
       dirty_(*dirty),
       on_step_(std::move(on_step)),
-      found_count_(dirty->added_count()) {}
+      found_count_(dirty->added_count()) {
+  // No root tells whether a history has lost something while the edge was away.
+  if (state_.keeps) BeginCheck();
+}
 
 void Search::Compare(const MirrorRoots& roots) {
   const storage::ListRange range = state_.options.mirrored.range();
   has_missed_damage_ = roots.hub_has_damage;
   comparison_.emplace(sides_, state_.options.comparison, range, roots);
-  // No digest has them. So one that the other side lacks would stay damaged.
-  for (std::string& key : sides_.edge.DamagedKeys(range))
-    dirty_.AddFound(std::move(key), state_.host.Now());
+  AddDamagedKeys();
   EndStep();
 }
 
 void Search::Step() {
-  if (is_stepping_ || is_done() || !dirty_.has_room()) return;
+  if (is_stepping_) return;
+  if (is_done()) return dirty_.set_has_overflowed(false);
+  if (!dirty_.has_room()) return dirty_.set_has_overflowed(true);
   is_stepping_ = true;
   if (comparison_.has_value()) return CompareOn();
-  if (dirty_.unsearched().has_value() && state_.report.keeps) return ListOn();
+  if (dirty_.unsearched().has_value() && state_.keeps) return ListOn();
+  if (check_.has_value() && !dirty_.is_incomplete()) return CheckOn();
   dirty_.NoteSearchBegins();
   const storage::ListRange range = state_.options.mirrored.range();
-  if (!state_.report.keeps)
-    return ReadRoots(sides_, range, std::bind_front(&Search::Compare, this));
+  if (!state_.keeps) return ReadRoots(sides_, range, std::bind_front(&Search::Compare, this));
   dirty_.unsearched() = range;
+  BeginCheck();
   ListOn();
 }
 
 bool Search::is_done() const {
-  return !is_stepping_ && !comparison_.has_value() && !dirty_.unsearched().has_value() &&
-         !dirty_.is_incomplete();
+  return !is_stepping_ && !comparison_.has_value() && !check_.has_value() &&
+         !dirty_.unsearched().has_value() && !dirty_.is_incomplete();
 }
 
 bool Search::has_caught_up() const {
@@ -61,9 +65,28 @@ void Search::ListOn() {
     dirty_.unsearched() = std::move(found.rest);
     EndStep();
   };
-  // A resume looks at all, as another disk may have replaced what this one had uploaded.
-  const base::Hlc after = state_.resume.has_value() ? 0 : state_.copied;
-  sides_.edge.ListWrites(*dirty_.unsearched(), after, sides_.callbacks.OnSuccess(take));
+  sides_.edge.ListWrites(*dirty_.unsearched(), state_.copied, sides_.callbacks.OnSuccess(take));
+}
+
+void Search::BeginCheck() {
+  check_.emplace(&state_, sides_, &state_.checked_pages);
+  AddDamagedKeys();
+}
+
+void Search::CheckOn() {
+  check_->Step([this](const ValueCheck::Findings& findings) {
+    for (const ValueCheck::Values values : findings.missing) {
+      for (const ValueCheck::Value& each : values) dirty_.AddFound(each.key, state_.host.Now());
+    }
+    if (check_->is_done()) check_.reset();
+    EndStep();
+  });
+}
+
+// No digest has them. So one that the other side lacks would stay damaged.
+void Search::AddDamagedKeys() {
+  for (std::string& key : sides_.edge.DamagedKeys(state_.options.mirrored.range()))
+    dirty_.AddFound(std::move(key), state_.host.Now());
 }
 
 void Search::EndStep() {

@@ -1,7 +1,8 @@
 // Search: finds the keys that a dirty set has missed, as far as the set has room for them.
 //
 // It compares the two sides. But a hub that keeps the history has more keys than its edge, so such
-// an upload looks for the edge's writes by their versions instead.
+// an upload looks for the edge's writes by their versions, and then checks the values that the edge
+// stores.
 #ifndef SLIPSTREAM_NODE_MIRROR_SEARCH_H_
 #define SLIPSTREAM_NODE_MIRROR_SEARCH_H_
 
@@ -11,6 +12,7 @@
 #include "node/mirror/comparison.h"
 #include "node/mirror/dirty_set.h"
 #include "node/mirror/mirror_state.h"
+#include "node/mirror/value_check.h"
 
 namespace slipstream::node {
 
@@ -35,6 +37,9 @@ class Search {
  private:
   void CompareOn();
   void ListOn();
+  void BeginCheck();
+  void CheckOn();
+  void AddDamagedKeys();
   void EndStep();
 
   MirrorState& state_;
@@ -42,6 +47,7 @@ class Search {
   DirtySet& dirty_;
   const Executor::Task on_step_;
   absl::optional<Comparison> comparison_;
+  absl::optional<ValueCheck> check_;
   uint64_t found_count_;  // All that it has found has a lower number in the set.
   bool is_stepping_ = false;
   bool has_missed_damage_ = false;

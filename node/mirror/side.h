@@ -22,8 +22,11 @@ namespace slipstream::node {
 struct KeyContent {
   std::string value;
   uint64_t expires_at_ms = 0;
+  base::Hlc hlc = 0;  // Of its version at the side that was read. That does not travel.
 
-  friend bool operator==(const KeyContent&, const KeyContent&) = default;
+  friend bool operator==(const KeyContent& a, const KeyContent& b) {
+    return a.value == b.value && a.expires_at_ms == b.expires_at_ms;
+  }
 };
 
 // None for a key that is absent, deleted or expired.

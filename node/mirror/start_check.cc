@@ -11,7 +11,7 @@ namespace {
 
 absl::Status CheckUploadStart(const MirrorStart& start) {
   const Generation& at_hub = start.anchor.generation;
-  if (IsPaired(start)) {
+  if (IsPaired(start) && !start.pairing->is_suspect) {
     const Generation& own = start.pairing->anchor.generation;
     if (own == at_hub || own.count > at_hub.count) return absl::OkStatus();
     if (own != Generation()) {
@@ -79,14 +79,26 @@ bool HasHubGoneBack(const MirrorStart& start) {
   const Pairing& own = *start.pairing;
   // Even with the same generation, as a snapshot may have that without its batch.
   if (own.cluster_id != start.roots.cluster_id) return true;
-  if (own.anchor.generation == start.anchor.generation) return false;
+  if (own.anchor.generation.count <= start.anchor.generation.count) return false;
   return own.is_confirmed || own.anchor.generation.count > start.anchor.generation.count + 1;
 }
 
-bool NeedsFilling(const MirrorStart& start) {
-  if (start.anchor.keeps) return false;
-  if (IsPaired(start)) return start.pairing->stage == MirrorStage::kFilling;
-  return !start.pairing.has_value() && start.roots.edge.count == 0 && start.roots.hub.count > 0;
+bool NeedsFetch(const MirrorStart& start) {
+  if (!start.pairing.has_value()) return !CheckStart(start).ok();
+  // The hub may be the wrong one, whose keys must not get in.
+  if (!IsPaired(start)) return false;
+  const MirrorStage stage = start.pairing->stage;
+  if (stage == MirrorStage::kFilling || stage == MirrorStage::kFetching) return true;
+  return stage != MirrorStage::kFetched && !CheckStart(start).ok();
+}
+
+MirrorStage FetchStageOf(const MirrorStart& start) {
+  // A history fetches no key, and so has no gap.
+  if (start.anchor.keeps || (IsPaired(start) && start.pairing->anchor.keeps))
+    return MirrorStage::kCopying;
+  const bool is_empty = start.pairing.has_value() ? start.pairing->stage == MirrorStage::kFilling
+                                                  : start.roots.edge.count == 0;
+  return is_empty ? MirrorStage::kFilling : MirrorStage::kFetching;
 }
 
 uint64_t StopIdOf(const MirrorStart& start, absl::string_view prefix, uint64_t node_id) {

@@ -32,10 +32,12 @@ bool NeedsDoomedCount(const MirrorStart& start);
 // FAILED_PRECONDITION with the cause if the mirror must stop.
 absl::Status CheckStart(const MirrorStart& start);
 
-// Of an upload that may go on: returns whether the hub may have lost what it had taken.
+// Of a paired upload: returns whether the hub may have lost what it had taken.
 bool HasHubGoneBack(const MirrorStart& start);
-// Of an upload: returns whether its disk is empty, and has yet to get the hub's keys.
-bool NeedsFilling(const MirrorStart& start);
+// Of an upload: returns whether it must stop, and has yet to fetch what it lacks.
+bool NeedsFetch(const MirrorStart& start);
+// Returns the stage in which it does so.
+MirrorStage FetchStageOf(const MirrorStart& start);
 
 // Returns a number that stays the same until the stop is ended, and is of this disk alone.
 uint64_t StopIdOf(const MirrorStart& start, absl::string_view prefix, uint64_t node_id);

@@ -96,16 +96,40 @@ TEST(StartCheckTest, DoesNotTakeTheLastGenerationInASnapshotForItsBatch) {
   EXPECT_TRUE(HasHubGoneBack(start));
 }
 
+TEST(StartCheckTest, StopsASuspectUploadWhateverItsGeneration) {
+  MirrorStart start = UploadWith({5, 7}, {5, 7});
+  start.pairing.value().is_suspect = true;
+  EXPECT_TRUE(absl::IsFailedPrecondition(CheckStart(start)));
+}
+
+TEST(StartCheckTest, TakesNoOldCopyForAHubThatHasGoneBack) {
+  MirrorStart start = UploadWith({4, 7}, {5, 7});
+  start.pairing.value().is_confirmed = true;
+  EXPECT_FALSE(HasHubGoneBack(start));
+}
+
+TEST(StartCheckTest, AStoppedUploadFetchesOnceUnlessItKnowsAnotherAnchor) {
+  EXPECT_FALSE(NeedsFetch(UploadWith({5, 7}, {5, 7})));
+  MirrorStart start = UploadWith({4, 7}, {5, 7});
+  EXPECT_TRUE(NeedsFetch(start));
+  EXPECT_EQ(FetchStageOf(start), MirrorStage::kFetching);
+  start.pairing.value().stage = MirrorStage::kFetched;
+  EXPECT_FALSE(NeedsFetch(start));
+  start = UploadWith({4, 7}, {5, 7});
+  start.anchor.id = 2;
+  EXPECT_FALSE(NeedsFetch(start));
+}
+
 TEST(StartCheckTest, FillsAnEmptyDiskToTheEndUnlessTheHubKeepsTheHistory) {
   MirrorStart start = UploadWith({}, {5, 7});
-  EXPECT_FALSE(NeedsFilling(start));
-  start.pairing->stage = MirrorStage::kFilling;
-  EXPECT_TRUE(NeedsFilling(start));
+  start.pairing.value().stage = MirrorStage::kFilling;
+  EXPECT_TRUE(NeedsFetch(start));
+  EXPECT_EQ(FetchStageOf(start), MirrorStage::kFilling);
   start.pairing.reset();
   start.roots.edge = {};
-  EXPECT_TRUE(NeedsFilling(start));
+  EXPECT_EQ(FetchStageOf(start), MirrorStage::kFilling);
   start.anchor.keeps = true;
-  EXPECT_FALSE(NeedsFilling(start));
+  EXPECT_EQ(FetchStageOf(start), MirrorStage::kCopying);
 }
 
 TEST(StartCheckTest, NamesAStopByItsDiskAndNotByWhatOthersUpload) {

@@ -62,6 +62,13 @@ absl::StatusOr<std::vector<absl::optional<storage::Entry>>> ReadView::GetEntries
   return entries;
 }
 
+absl::StatusOr<absl::optional<storage::Entry>> ReadView::GetDamaged(absl::string_view key) const {
+  SLIP_ASSIGN_OR_RETURN(const auto entries,
+                        parts_.engine->GetEntries({key}, storage::Quarantined::kShown));
+  const absl::optional<storage::Entry>& entry = entries[0];
+  return entry.has_value() && Hides(entry->key_id, entry->version) ? absl::nullopt : entry;
+}
+
 absl::StatusOr<ReadResult> ReadView::GetExpired(absl::string_view key) const {
   return parts_.engine->Get(key, absl::UnixEpoch());
 }

@@ -84,6 +84,9 @@ class ReadView {
   // Returns tombstones and expired entries too, and none for a key that is absent or in quarantine.
   absl::StatusOr<std::vector<absl::optional<storage::Entry>>> GetEntries(
       absl::Span<const absl::string_view> keys) const;
+  // Returns what is known of the record of a key that Get refuses as damaged; none if its
+  // quarantine is inherited.
+  absl::StatusOr<absl::optional<storage::Entry>> GetDamaged(absl::string_view key) const;
   // Returns the value of a key that Get has called absent, if it has merely expired.
   absl::StatusOr<storage::ReadResult> GetExpired(absl::string_view key) const;
 

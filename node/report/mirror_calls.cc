@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "base/error_reason.h"
 #include "node/edge/edge.h"
+#include "node/edge/edge_grants.h"
 #include "node/edge/edge_mail.h"
 #include "node/edge/edge_records.h"
 #include "node/edge/fleet.h"
@@ -41,15 +42,22 @@ void AnswerCompareMirror(const Serving& serving, const v1::CompareMirrorRequest&
 void AnswerResumeMirror(const Serving& serving, const v1::ResumeMirrorRequest& request,
                         UnaryCall* call) {
   if (serving.edge == nullptr) return call->FinishWith(NoMirrorError(request.prefix()));
-  const absl::Status status = serving.edge->Resume(
-      request.prefix(), request.keep_edge() ? ResumeSide::kEdgeOnly : ResumeSide::kHub);
+  const ResumeSide side = request.keep_edge()     ? ResumeSide::kEdgeOnly
+                          : request.prefer_edge() ? ResumeSide::kEdge
+                                                  : ResumeSide::kHub;
+  const absl::Status status =
+      serving.edge->Resume(request.prefix(), {.side = side, .asks_first = request.asks_first()});
   if (status.ok()) call->LogAction();
   call->FinishWith(status);
 }
 
 void AnswerCheckIn(const Serving& serving, const grpc::CallbackServerContext& context,
                    v1::CheckInRequest request, UnaryCall* call, v1::CheckInResponse* response) {
-  if (!call->caller_name().empty()) request.set_name(call->caller_name());
+  if (!call->caller_name().empty()) {
+    request.set_name(call->caller_name());
+    const absl::Status limited = LimitToGrants(call->role(), call->grants(), request);
+    if (!limited.ok()) return call->FinishWith(limited);
+  }
   const absl::Status noted = serving.fleet->CheckIn(
       request, request.has_report() ? absl::nullopt : serving.callers->CertificateEndOf(context));
   if (!noted.ok()) return call->FinishWith(noted);

@@ -1,10 +1,17 @@
 #include "node/service/access.h"
 
+#include <algorithm>
+#include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "base/error_reason.h"
 #include "storage/quoted_key.h"
 
@@ -13,6 +20,27 @@ namespace {
 
 bool Gives(const Grant& grant, Access access) {
   return access == Access::kRead || access == grant.access;
+}
+
+// The grant for the anchor of one upload also covers the keys behind that, which node/mirror names.
+// But only an operator sets the upload's limit.
+constexpr absl::string_view kAnchors = "mirror:";
+constexpr absl::string_view kLimitSuffix = ",bytes-max";
+
+bool IsOfOneAnchor(const Grant& grant) {
+  return grant.prefix.size() > kAnchors.size() && absl::StartsWith(grant.prefix, kAnchors) &&
+         !absl::StrContains(grant.prefix, ',');
+}
+
+bool IsLimit(absl::string_view key) {
+  return key.substr(std::min(key.find(','), key.size())) == kLimitSuffix;
+}
+
+// Whether all keys of `range` are behind one anchor, and its limit is not among them.
+bool HasNoLimit(const storage::ListRange& range) {
+  const std::string anchor = range.first.substr(0, range.first.find(','));
+  return storage::Intersect(storage::RangeOfPrefix(anchor + ","), range) == range &&
+         !range.Contains(absl::StrCat(anchor, kLimitSuffix));
 }
 
 std::string RangeInWords(const storage::ListRange& range) {
@@ -52,6 +80,7 @@ absl::Span<const Grant> Grants::list() const {
 
 absl::Status Grants::CheckLimitedKey(absl::string_view key, Access access) const {
   for (const Grant& grant : *grants_) {
+    if (access == Access::kWrite && IsOfOneAnchor(grant) && IsLimit(key)) continue;
     if (Gives(grant, access) && absl::StartsWith(key, grant.prefix)) return absl::OkStatus();
   }
   return Refusal(absl::StrCat("the key ", storage::QuotedKey(key)), access);
@@ -60,6 +89,7 @@ absl::Status Grants::CheckLimitedKey(absl::string_view key, Access access) const
 absl::Status Grants::CheckRange(const storage::ListRange& range, Access access) const {
   if (!is_limited() || range.is_empty()) return absl::OkStatus();
   for (const Grant& grant : *grants_) {
+    if (access == Access::kWrite && IsOfOneAnchor(grant) && !HasNoLimit(range)) continue;
     const bool holds = storage::Intersect(storage::RangeOfPrefix(grant.prefix), range) == range;
     if (holds && Gives(grant, access)) return absl::OkStatus();
   }

@@ -64,5 +64,20 @@ TEST(GrantsTest, AFaultOfStorageNamesNoHashToALimitedCaller) {
   }
 }
 
+TEST(GrantsTest, AnEdgeWritesAllBehindItsAnchorButItsLimit) {
+  const Grants edge = Grants::Limit(Role::kWriter, {{Access::kWrite, "mirror:sale/"}}).value();
+  for (const char* key : {"mirror:sale/", "mirror:sale/,replaced:sale/a,bytes-max"})
+    EXPECT_OK(edge.CheckKey(key, Access::kWrite));
+  EXPECT_OK(edge.CheckRange(storage::RangeOfPrefix("mirror:sale/,replaced:"), Access::kWrite));
+  EXPECT_OK(edge.CheckKey("mirror:sale/,bytes-max", Access::kRead));
+  EXPECT_TRUE(absl::IsPermissionDenied(edge.CheckKey("mirror:sale/,bytes-max", Access::kWrite)));
+  for (const char* prefix : {"mirror:sale/", "mirror:sale/,", "mirror:sale/,bytes"}) {
+    EXPECT_TRUE(
+        absl::IsPermissionDenied(edge.CheckRange(storage::RangeOfPrefix(prefix), Access::kWrite)));
+  }
+  const Grants manager = Grants::Limit(Role::kWriter, {{Access::kWrite, "mirror:"}}).value();
+  EXPECT_OK(manager.CheckKey("mirror:sale/,bytes-max", Access::kWrite));
+}
+
 }  // namespace
 }  // namespace slipstream::node

@@ -189,6 +189,18 @@ absl::StatusOr<std::string> Authority::Renew(const Certificate& earlier, absl::D
   return Certify({identity, earlier.hosts(), valid_for}, key, now);
 }
 
+std::string Authority::Endorse(const Certificate& next) const {
+  const KeyPointer key(X509_get_pubkey(next.get()));
+  SLIP_CHECK(key != nullptr);
+  const Certificate endorsement = MakeCertificate(key, "next", next.begins_at(), next.expires_at());
+  SLIP_CHECK(X509_set_issuer_name(endorsement.get(), X509_get_subject_name(certificate_.get())) ==
+             1);
+  AddExtension(endorsement, certificate_, NID_basic_constraints, "critical,CA:TRUE,pathlen:0");
+  AddExtension(endorsement, certificate_, NID_key_usage, "critical,keyCertSign,cRLSign");
+  Sign(endorsement, key_);
+  return endorsement.ToPem();
+}
+
 absl::StatusOr<std::string> Authority::Certify(const CertificateRequest& request,
                                                const KeyPointer& key, absl::Time now) const {
   if (now >= certificate_.expires_at()) {

@@ -55,6 +55,10 @@ class Authority {
   absl::StatusOr<std::string> Renew(const Certificate& earlier, absl::Duration valid_for,
                                     absl::Time now) const;
 
+  // Returns the endorsement of the authority `next`, in PEM: a certificate of an authority for its
+  // key. It is of no use in a chain, as this authority allows no other below it.
+  std::string Endorse(const Certificate& next) const;
+
   // Returns the revocation list, in PEM, with all that `revoked_pem` (empty: none) revokes, and
   // `certificates` too. INVALID_ARGUMENT if that cannot be read.
   absl::StatusOr<std::string> Revoke(absl::string_view revoked_pem,

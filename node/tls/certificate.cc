@@ -127,6 +127,14 @@ bool Certificate::IsMadeBy(const Certificate& authority) const {
   return is_signed;
 }
 
+bool Certificate::is_authority() const { return X509_check_ca(x509_.get()) == 1; }
+
+bool Certificate::HasKeyOf(const Certificate& other) const {
+  const bool is_same = EVP_PKEY_eq(X509_get0_pubkey(get()), X509_get0_pubkey(other.get())) == 1;
+  ERR_clear_error();
+  return is_same;
+}
+
 absl::Time Certificate::begins_at() const { return TimeOf(X509_get0_notBefore(x509_.get())); }
 
 absl::Time Certificate::expires_at() const { return TimeOf(X509_get0_notAfter(x509_.get())); }

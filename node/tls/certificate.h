@@ -35,6 +35,9 @@ class Certificate {
   absl::Status CheckKey(const KeyPointer& key) const;
   // Whether `authority` has signed it.
   bool IsMadeBy(const Certificate& authority) const;
+  // Whether it says that its holder may sign certificates.
+  bool is_authority() const;
+  bool HasKeyOf(const Certificate& other) const;
 
   absl::Time begins_at() const;
   absl::Time expires_at() const;

@@ -56,7 +56,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::StatusOr<std::unique_ptr<RecordScan>> ScanRecords() override;
   std::unique_ptr<KeyList> ListKeys(const ListRange& range, KeyOrder order) override;
   absl::StatusOr<std::vector<absl::optional<Entry>>> GetEntries(
-      absl::Span<const absl::string_view> keys) override;
+      absl::Span<const absl::string_view> keys, Quarantined quarantined) override;
   bool LoadEntries(absl::Span<const base::KeyId> key_ids) override;
   absl::StatusOr<Lsn> Flush(FlushMode mode) override;
   absl::StatusOr<bool> Maintain() override ABSL_LOCKS_EXCLUDED(maintain_mutex_);

@@ -115,7 +115,7 @@ absl::Status EngineImpl::SettleKey(absl::string_view key) {
 }
 
 absl::StatusOr<std::vector<absl::optional<Entry>>> EngineImpl::GetEntries(
-    absl::Span<const absl::string_view> keys) {
+    absl::Span<const absl::string_view> keys, Quarantined quarantined) {
   std::vector<base::KeyId> key_ids;
   key_ids.reserve(keys.size());
   for (const absl::string_view key : keys) {
@@ -125,7 +125,10 @@ absl::StatusOr<std::vector<absl::optional<Entry>>> EngineImpl::GetEntries(
   SLIP_ASSIGN_OR_RETURN(const FoundEntries found, FindEntries(key_ids));
   std::vector<absl::optional<Entry>> entries;
   entries.reserve(found.size());
-  for (const absl::optional<LocatedEntry>& located : found) entries.push_back(Undamaged(located));
+  for (const absl::optional<LocatedEntry>& located : found) {
+    const bool shows_any = located.has_value() && quarantined == Quarantined::kShown;
+    entries.push_back(shows_any ? located->entry : Undamaged(located));
+  }
   return entries;
 }
 

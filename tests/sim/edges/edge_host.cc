@@ -166,6 +166,11 @@ bool EdgeHost::Denies(absl::string_view key) {
   return read.ok() && !read->found;
 }
 
+bool EdgeHost::MayRead(absl::string_view key) {
+  const absl::StatusOr<storage::ReadResult> read = node_.replica().Get(key, Now());
+  return read.ok() && (read->found || gaps_.Check(key).ok());
+}
+
 std::shared_ptr<node::Executor> EdgeHost::executor() {
   return std::make_shared<LifeExecutor>(&node_);
 }

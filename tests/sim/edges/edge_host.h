@@ -58,6 +58,8 @@ class EdgeHost final : public node::MirrorHost {
   const std::vector<std::unique_ptr<node::Mirror>>& mirrors() const { return mirrors_; }
   // Returns whether a client would be told that there is no such key.
   bool Denies(absl::string_view key);
+  // Returns whether a client would get an answer for it.
+  bool MayRead(absl::string_view key);
 
   absl::Time Now() override { return node_.Now(); }
   std::shared_ptr<node::Executor> executor() override;

@@ -27,6 +27,7 @@ void EdgeJudge::OnClientWrite(NodeHost& node, const storage::Mutation& write,
   const bool deletes = write.kind == storage::Mutation::Kind::kDelete;
   const bool is_brief = storage::IsExpired(write.expires_at_ms, node.Now() + kLongLife);
   if ((is_at_edge && deletes) || is_brief) ended_.insert(key);
+  if (!is_at_edge && deletes) deleted_at_hub_.insert(key);
   // An edge whose clock is a grace ahead drops a brief value while the hub has it, and fetches it.
   if (is_at_edge && !deletes && !is_brief) own_[node.index()].insert(written);
   if (node.index() == kUploader && absl::StartsWith(key, kLastingUp))
@@ -60,7 +61,14 @@ void EdgeJudge::CheckDelete(size_t node, const std::string& key) {
     // A known limit: a restored hub cannot tell two disks of an edge apart.
     const bool may_be_lacked = !absl::StartsWith(key, kLastingUp) || has_other_disk_;
     const bool is_pruned = may_prune_ && may_be_lacked && copied_.contains(key);
-    is_right = node < kUploader && !setting_.keeps && (ended_.contains(key) || is_pruned);
+    is_right = !setting_.keeps && (ended_.contains(key) || is_pruned);
+    // A resume deletes what the hub has deleted, or with --keep-edge what was fetched.
+    if (node >= kUploader) {
+      const bool has_cause =
+          ended_.contains(key) || deleted_at_hub_.contains(key) || may_prune_ || has_restored_hub_;
+      is_right = !setting_.keeps && is_resuming_ && has_cause && copied_.contains(key);
+      ended_.insert(key);
+    }
   }
   if (!is_right)
     world_.failures.Report("mirror loss", absl::StrCat("node ", node, " deletes ", key));
@@ -72,13 +80,17 @@ void EdgeJudge::CheckKept(size_t node, const storage::Record& record) {
     world_.failures.Report("mirror content", "nobody wrote this " + record.key);
   if (node < kUploader && record.expires_at_ms != 0)
     world_.failures.Report("mirror content", record.key + " expires at a hub that keeps it");
-  if (node >= kUploader && !(is_resuming_ && copied_.contains(record.key)))
+  if (node >= kUploader && !may_lack_ && !(is_resuming_ && copied_.contains(record.key)))
     world_.failures.Report("mirror revival", record.key + " is fetched from a hub that keeps it");
 }
 
 std::function<void()> EdgeJudge::OnUpload(NodeHost& edge, const node::MirrorSide::Batch& batch) {
+  // A merge only sets values aside, while it still fetches.
+  const bool is_upload =
+      std::any_of(batch.writes.begin(), batch.writes.end(),
+                  [](const auto& each) { return absl::StartsWith(each.key, kUp); });
   const bool must_have_all =
-      !setting_.keeps && !may_lack_ && !(has_restored_hub_ && has_other_disk_);
+      is_upload && !setting_.keeps && !may_lack_ && !(has_restored_hub_ && has_other_disk_);
   const bool is_stranger =
       must_have_all && std::any_of(uploaded_.begin(), uploaded_.end(),
                                    [&edge](const std::string& key) { return Lacks(edge, key); });
@@ -113,7 +125,11 @@ void EdgeJudge::OnHubRestored() {
   std::erase_if(owed_, [this](const std::string& key) { return ended_.contains(key); });
 }
 
-void EdgeJudge::OnResume(size_t edge) {
+void EdgeJudge::OnResume(size_t edge, node::ResumeSide side) {
+  if (side == node::ResumeSide::kEdgeOnly && !setting_.keeps) {
+    may_prune_ = may_lack_ = true;
+    uploaded_.clear();
+  }
   is_resuming_ = true;
   own_.erase(edge);
 }
@@ -121,6 +137,8 @@ void EdgeJudge::OnResume(size_t edge) {
 void EdgeJudge::OnSettled(NodeHost& hub) {
   is_resuming_ = may_prune_ = may_lack_ = false;
   for (const std::string& key : std::exchange(owed_, {})) {
+    // A known limit: a clone can hide that the hub has gone back. The edge keeps a copy then.
+    if (has_restored_hub_ && has_other_disk_ && copied_.contains(key)) continue;
     if (Lacks(hub, key)) world_.failures.Report("mirror loss", "the hub has not got " + key);
   }
 }

@@ -14,6 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "base/version.h"
+#include "node/mirror/key_plan.h"
 #include "node/mirror/side.h"
 #include "storage/entry.h"
 #include "tests/sim/node_host.h"
@@ -58,7 +59,7 @@ class EdgeJudge {
   // The uploader may lose keys, for which it has no tombstones.
   void OnLoss();
   void OnHubRestored();
-  void OnResume(size_t edge);
+  void OnResume(size_t edge, node::ResumeSide side);
   // The mirrors have come to rest, and `hub` is any node of the hub.
   void OnSettled(NodeHost& hub);
 
@@ -76,10 +77,11 @@ class EdgeJudge {
   // By edge: the hub's versions of what it got, and the values that it cannot have lost.
   std::map<size_t, std::map<std::string, base::Version>> shown_;
   std::map<size_t, std::set<Written>> own_;
-  std::set<std::string> ended_;     // The keys of which an edge may have a tombstone.
-  std::set<std::string> copied_;    // Those of which one has set a value aside.
-  std::set<std::string> owed_;      // The lasting keys that the hub must get.
-  std::set<std::string> uploaded_;  // Those that it took.
+  std::set<std::string> ended_;           // The keys of which an edge may have a tombstone.
+  std::set<std::string> deleted_at_hub_;  // By a client.
+  std::set<std::string> copied_;          // Those of which one has set a value aside.
+  std::set<std::string> owed_;            // The lasting keys that the hub must get.
+  std::set<std::string> uploaded_;        // Those that it took.
   uint64_t sent_count_ = 0;
   uint64_t taken_number_ = 0;
   bool has_other_disk_ = false;

@@ -18,43 +18,28 @@
 #include "base/check.h"
 #include "node/mirror/anchor.h"
 #include "node/mirror/lost_records.h"
-#include "storage/format/segment.h"
 #include "storage/io/file_system.h"
+#include "tests/sim/edges/content.h"
 #include "tests/sim/edges/edge_host.h"
 #include "tests/sim/edges/edge_judge.h"
+#include "tests/sim/edges/till_accidents.h"
 #include "tests/sim/simulation_config.h"
 
 namespace slipstream::sim {
 namespace {
 
 constexpr size_t kRoundCount = 4;
+constexpr size_t kTillCount = 2;
 constexpr absl::Duration kSettleTimeMax = absl::Seconds(60);
 constexpr absl::Duration kSettleStep = absl::Milliseconds(100);
 constexpr absl::Duration kRestTime = absl::Milliseconds(500);
 // By the number of the seed, so that any few seeds have their share.
 constexpr uint64_t kKeepPeriod = 5;
-// Ample for a mirror to do all that it will, while nothing fails.
-constexpr absl::Duration kAmpleTime = absl::Seconds(3);
 
 constexpr absl::string_view kFirstUp = "e/0";
 constexpr absl::string_view kStranded = "e/stranded";
 
-using Content = std::map<std::string, node::KeyContent>;
-
-// Returns a key in which they differ. A hub that keeps the history has more keys, and no expiry.
-absl::optional<std::string> FindDifference(const Content& at_edge, const Content& at_hub,
-                                           const node::MirrorReport& report) {
-  for (const auto& [key, content] : at_edge) {
-    const node::KeyContent wanted{content.value, report.keeps ? 0 : content.expires_at_ms};
-    if (!at_hub.contains(key) || at_hub.at(key) != wanted) return key;
-  }
-  for (const auto& [key, content] : at_hub) {
-    if (!report.keeps && !at_edge.contains(key)) return key;
-  }
-  return absl::nullopt;
-}
-
-class EdgesRun {
+class EdgesRun final : Shop {
  public:
   explicit EdgesRun(uint64_t seed)
       : seed_(seed),
@@ -109,6 +94,10 @@ class EdgesRun {
       RunRound();
       Settle();
       if (!HasFailed() && !rng_.OneIn(3)) RunMishap();
+    }
+    for (size_t left = kTillCount; left > 0 && !HasFailed(); --left) {
+      ++fault_count_;
+      StrikeTill(*this, rng_);
     }
     if (!HasFailed() && setting_.hub_count == 3 && rng_.OneIn(2)) StrandPutBehindDelete();
     return {.seed = seed_,
@@ -208,7 +197,7 @@ class EdgesRun {
     if (is_at_hub && is_up && (setting_.keeps || rng_.OneIn(3)))
       return Put(node, absl::StrCat(kAdopted, write_count_), content);
     const std::string key = absl::StrCat(is_up ? kUp : kDown, rng_.Below(key_count_));
-    if (rng_.OneIn(4)) return Write(node, {.kind = storage::Mutation::Kind::kDelete, .key = key});
+    if (rng_.OneIn(4)) return Delete(node, key);
     if (rng_.OneIn(2)) {
       const absl::Duration life = rng_.OneIn(2) ? 2 * kLongLife : absl::Seconds(rng_.Fraction());
       content.expires_at_ms = absl::ToUnixMillis(node.Now() + life) + write_count_;
@@ -230,13 +219,18 @@ class EdgesRun {
     Write(node, {.key = key, .value = content.value, .expires_at_ms = content.expires_at_ms});
   }
 
-  void Write(NodeHost& node, const storage::Mutation& write) {
+  void Delete(NodeHost& node, absl::string_view key) {
+    Write(node, {.kind = storage::Mutation::Kind::kDelete, .key = key});
+  }
+
+  bool Write(NodeHost& node, const storage::Mutation& write) override {
     const auto written = node.replica().Write({write}, storage::Atomicity::kEach, node.Now());
     node.Record("client writes", written.ok(), write.expires_at_ms,
                 absl::StrCat(write.key, "=", write.value));
-    if (!written.ok()) return;
+    if (!written.ok()) return false;
     judge_.OnClientWrite(node, write, written->versions[0]);
     node.Wake();
+    return true;
   }
 
   void CrashSome() {
@@ -276,7 +270,7 @@ class EdgesRun {
 
   void Misdirect() { way_.stand_in = way_.stand_in == nullptr ? hosts_[kStandIn].get() : nullptr; }
 
-  void StartFrom(NodeHost& node, std::unique_ptr<storage::MemoryFileSystem> disk) {
+  void StartFrom(NodeHost& node, std::unique_ptr<storage::MemoryFileSystem> disk) override {
     node.Crash(Death::kKill);
     node.ReplaceDisk(std::move(disk), Replacement::kOldCopy);
     node.index() < kUploader ? judge_.OnHubRestored() : judge_.OnOtherDisk(node.index());
@@ -304,7 +298,7 @@ class EdgesRun {
   }
 
   node::Mirror& UploadAt(size_t edge) { return *edges_.at(edge)->mirrors().back(); }
-  bool IsStopped(size_t edge) {
+  bool IsStopped(size_t edge) override {
     return UploadAt(edge).Report().phase == node::MirrorPhase::kStopped;
   }
 
@@ -326,9 +320,9 @@ class EdgesRun {
     }
   }
 
-  void Resume(size_t edge, const node::ResumeOrder& order) {
+  void Resume(size_t edge, const node::ResumeOrder& order) override {
     hosts_[edge]->Record("resume", static_cast<uint64_t>(order.side), order.expected.has_value());
-    judge_.OnResume(edge);
+    judge_.OnResume(edge, order.side);
     SLIP_CHECK_OK(UploadAt(edge).Resume(order));
   }
 
@@ -400,7 +394,8 @@ class EdgesRun {
   }
 
   void FillEmptyDisk() {
-    if (!setting_.keeps) to_fill_ = LongLivedContent(*hosts_[0], storage::RangeOfPrefix(kUp));
+    if (!setting_.keeps)
+      to_fill_ = LongLivedContent(*hosts_[0], storage::RangeOfPrefix(kUp), world_);
     if (setting_.hub_count != 1 && rng_.OneIn(2)) {
       SomeHubNode().Crash(Death::kKill);
     } else {
@@ -418,22 +413,13 @@ class EdgesRun {
   // Hits the last record of a lasting key. A read finds that, or the next start.
   void DamageUploader() {
     NodeHost& edge = *hosts_[kUploader];
-    const Content lasting = LongLivedContent(edge, storage::RangeOfPrefix(kLastingUp));
+    const Content lasting = LongLivedContent(edge, storage::RangeOfPrefix(kLastingUp), world_);
     if (lasting.empty()) return;
     const std::string key = std::next(lasting.begin(), rng_.Below(lasting.size()))->first;
     edge.Crash(Death::kStop);  // Or the value would be in its cache.
     edge.Start();
-    judge_.OnOtherDisk(kUploader);
-    judge_.OnLoss();
-    has_damage_ = true;
-    const absl::string_view directory = edge.resting().directory;
-    const std::vector<std::string> names = edge.disk().ListDirectory(directory).value();
-    for (const std::string& name : names) {
-      const std::string path = storage::JoinPath(directory, name);
-      const size_t offset = edge.disk().Contents(path).rfind(key + lasting.at(key).value);
-      if (storage::ParseSegmentFileName(name).has_value() && offset != std::string::npos)
-        edge.disk().FlipBit(path, offset + key.size(), 0);
-    }
+    NoteDamage();
+    FlipRecord(edge, key, lasting.at(key).value);
     if (rng_.OneIn(2)) edge.Crash(Death::kKill);
     edge.Start();
     edge.Record("damage", edge.replica().Get(key, edge.Now()).ok(), 0, key);
@@ -480,6 +466,15 @@ class EdgesRun {
     PutLasting(*hosts_[kUploader]);
   }
 
+  Parts parts() override { return {world_, way_, setting_, hosts_, write_count_}; }
+  bool MayRead(const std::string& key) override { return edges_.at(kUploader)->MayRead(key); }
+
+  void NoteDamage() override {
+    judge_.OnOtherDisk(kUploader);
+    judge_.OnLoss();
+    has_damage_ = true;
+  }
+
   void CheckGaps(size_t index) {
     EdgeHost& edge = *edges_.at(index);
     if (edge.Denies(kLastingDown))
@@ -495,7 +490,7 @@ class EdgesRun {
     }
   }
 
-  void Settle() {
+  void Settle() override {
     absl::Duration rest;
     std::string unrest;
     for (absl::Duration spent; rest < kRestTime && !HasFailed(); spent += kSettleStep) {
@@ -522,10 +517,10 @@ class EdgesRun {
         if (report.keeps != (setting_.keeps && report.mirrored.uploads()))
           return subject + " is wrong about the history";
         if (!edge->Denies(report.mirrored.prefix + "none")) return subject + " has a gap";
-        const Content own = LongLivedContent(*hosts_[index], report.mirrored.range());
+        const Content own = LongLivedContent(*hosts_[index], report.mirrored.range(), world_);
         for (NodeHost* const node : way_.nodes) {
           if (!node->is_up()) return "a node of the hub is down";
-          const Content at_hub = LongLivedContent(*node, report.mirrored.range());
+          const Content at_hub = LongLivedContent(*node, report.mirrored.range(), world_);
           if (const absl::optional<std::string> key = FindDifference(own, at_hub, report))
             return absl::StrCat(subject, " differs from the hub in ", *key);
         }
@@ -534,22 +529,7 @@ class EdgesRun {
     return "";
   }
 
-  // What lives shorter is left out, as the clocks differ. A list that fails gives its error as a
-  // key.
-  Content LongLivedContent(NodeHost& node, const storage::ListRange& range) {
-    Content content;
-    node::ReplicaList list = node.replica().List({.range = range});
-    for (bool is_last = false; !is_last;) {
-      const absl::StatusOr<node::ListPage> page = list.Next({}, world_.scheduler.now() + kLongLife);
-      if (!page.ok()) return {{page.status().ToString(), {}}};
-      for (const node::ListItem& item : page->items)
-        content[item.key] = {item.value, item.expires_at_ms};
-      is_last = page->is_last;
-    }
-    return content;
-  }
-
-  void RunFor(absl::Duration time) {
+  void RunFor(absl::Duration time) override {
     world_.scheduler.RunUntil(world_.scheduler.now() + time, [this] { return HasFailed(); });
   }
   void Report(absl::string_view invariant, std::string what) {

@@ -129,14 +129,16 @@ class CheckInRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ..., agrees: bool = ..., problem: _Optional[str] = ..., report: _Optional[_Union[EdgeReport, _Mapping]] = ..., leaves: bool = ...) -> None: ...
 
 class CheckInResponse(_message.Message):
-    __slots__ = ["certificate", "knows_reports", "orders"]
+    __slots__ = ["authority", "certificate", "knows_reports", "orders"]
+    AUTHORITY_FIELD_NUMBER: _ClassVar[int]
     CERTIFICATE_FIELD_NUMBER: _ClassVar[int]
     KNOWS_REPORTS_FIELD_NUMBER: _ClassVar[int]
     ORDERS_FIELD_NUMBER: _ClassVar[int]
+    authority: str
     certificate: str
     knows_reports: bool
     orders: _containers.RepeatedCompositeFieldContainer[MirrorOrder]
-    def __init__(self, knows_reports: bool = ..., orders: _Optional[_Iterable[_Union[MirrorOrder, _Mapping]]] = ..., certificate: _Optional[str] = ...) -> None: ...
+    def __init__(self, knows_reports: bool = ..., orders: _Optional[_Iterable[_Union[MirrorOrder, _Mapping]]] = ..., certificate: _Optional[str] = ..., authority: _Optional[str] = ...) -> None: ...
 
 class CollectionStatus(_message.Message):
     __slots__ = ["discarded_key_count", "floor_ms", "grace_ms", "holders", "unconfirmed_file", "waiting_bytes", "waiting_key_count"]
@@ -202,8 +204,9 @@ class Conditions(_message.Message):
     def __init__(self, ready: bool = ..., items: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ...) -> None: ...
 
 class EdgeReport(_message.Message):
-    __slots__ = ["actor", "certificate_expires_at_ms", "certificate_key_id", "clock_ms", "damaged_key_count", "disk_free_bytes", "disk_is_nearly_full", "interval_ms", "mirrors", "node_id", "program_version"]
+    __slots__ = ["actor", "authority_key_ids", "certificate_expires_at_ms", "certificate_key_id", "clock_ms", "damaged_key_count", "disk_free_bytes", "disk_is_nearly_full", "interval_ms", "issuer_key_id", "mirrors", "node_certificate_expires_at_ms", "node_id", "program_version"]
     ACTOR_FIELD_NUMBER: _ClassVar[int]
+    AUTHORITY_KEY_IDS_FIELD_NUMBER: _ClassVar[int]
     CERTIFICATE_EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
     CERTIFICATE_KEY_ID_FIELD_NUMBER: _ClassVar[int]
     CLOCK_MS_FIELD_NUMBER: _ClassVar[int]
@@ -211,10 +214,13 @@ class EdgeReport(_message.Message):
     DISK_FREE_BYTES_FIELD_NUMBER: _ClassVar[int]
     DISK_IS_NEARLY_FULL_FIELD_NUMBER: _ClassVar[int]
     INTERVAL_MS_FIELD_NUMBER: _ClassVar[int]
+    ISSUER_KEY_ID_FIELD_NUMBER: _ClassVar[int]
     MIRRORS_FIELD_NUMBER: _ClassVar[int]
+    NODE_CERTIFICATE_EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
     NODE_ID_FIELD_NUMBER: _ClassVar[int]
     PROGRAM_VERSION_FIELD_NUMBER: _ClassVar[int]
     actor: int
+    authority_key_ids: _containers.RepeatedScalarFieldContainer[str]
     certificate_expires_at_ms: int
     certificate_key_id: str
     clock_ms: int
@@ -222,10 +228,12 @@ class EdgeReport(_message.Message):
     disk_free_bytes: int
     disk_is_nearly_full: bool
     interval_ms: int
+    issuer_key_id: str
     mirrors: _containers.RepeatedCompositeFieldContainer[MirrorStatus]
+    node_certificate_expires_at_ms: int
     node_id: int
     program_version: str
-    def __init__(self, program_version: _Optional[str] = ..., node_id: _Optional[int] = ..., actor: _Optional[int] = ..., interval_ms: _Optional[int] = ..., mirrors: _Optional[_Iterable[_Union[MirrorStatus, _Mapping]]] = ..., disk_free_bytes: _Optional[int] = ..., disk_is_nearly_full: bool = ..., damaged_key_count: _Optional[int] = ..., clock_ms: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., certificate_key_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, program_version: _Optional[str] = ..., node_id: _Optional[int] = ..., actor: _Optional[int] = ..., interval_ms: _Optional[int] = ..., mirrors: _Optional[_Iterable[_Union[MirrorStatus, _Mapping]]] = ..., disk_free_bytes: _Optional[int] = ..., disk_is_nearly_full: bool = ..., damaged_key_count: _Optional[int] = ..., clock_ms: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., certificate_key_id: _Optional[str] = ..., authority_key_ids: _Optional[_Iterable[str]] = ..., issuer_key_id: _Optional[str] = ..., node_certificate_expires_at_ms: _Optional[int] = ...) -> None: ...
 
 class EdgeStatus(_message.Message):
     __slots__ = ["agrees", "awaited", "certificate_expires_at_ms", "clock_error_ms", "connected", "name", "problem", "report", "seen_at_ms", "state"]
@@ -444,27 +452,34 @@ class MemoryForecast(_message.Message):
     def __init__(self, key_count: _Optional[int] = ..., keydir_bytes_per_key: _Optional[float] = ..., run_bytes_per_key: _Optional[float] = ..., tree_bytes_per_key: _Optional[float] = ..., keydir_bytes: _Optional[int] = ..., run_memory_bytes: _Optional[int] = ..., tree_bytes: _Optional[int] = ..., value_cache_bytes: _Optional[int] = ..., all_hot_bytes: _Optional[int] = ..., hot_share: _Optional[float] = ..., memory_bytes: _Optional[int] = ...) -> None: ...
 
 class MirrorOrder(_message.Message):
-    __slots__ = ["generation_count", "generation_tag", "prefix", "side", "stop_id"]
+    __slots__ = ["asks_first", "generation_count", "generation_tag", "prefix", "side", "stop_id"]
+    ASKS_FIRST_FIELD_NUMBER: _ClassVar[int]
     GENERATION_COUNT_FIELD_NUMBER: _ClassVar[int]
     GENERATION_TAG_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     SIDE_FIELD_NUMBER: _ClassVar[int]
     STOP_ID_FIELD_NUMBER: _ClassVar[int]
+    asks_first: bool
     generation_count: int
     generation_tag: int
     prefix: bytes
     side: MirrorSide
     stop_id: int
-    def __init__(self, prefix: _Optional[bytes] = ..., stop_id: _Optional[int] = ..., generation_count: _Optional[int] = ..., generation_tag: _Optional[int] = ..., side: _Optional[_Union[MirrorSide, str]] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[bytes] = ..., stop_id: _Optional[int] = ..., generation_count: _Optional[int] = ..., generation_tag: _Optional[int] = ..., side: _Optional[_Union[MirrorSide, str]] = ..., asks_first: bool = ...) -> None: ...
 
 class MirrorStatus(_message.Message):
-    __slots__ = ["agreed_at_ms", "confirmed_at_ms", "conflict_count", "copied_key_count", "expired_key_count", "keeps", "phase", "prefix", "problem", "root", "stop_id", "undone_key_count", "uploads", "waiting_key_count", "waiting_since_ms"]
+    __slots__ = ["agreed_at_ms", "can_ask", "confirmed_at_ms", "conflict_count", "conflicts", "copied_key_count", "doomed_key_count", "expired_key_count", "has_more_waiting", "keeps", "keeps_undoing", "phase", "prefix", "problem", "root", "stop_id", "undone_key_count", "uploads", "waiting_key_count", "waiting_since_ms"]
     AGREED_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    CAN_ASK_FIELD_NUMBER: _ClassVar[int]
     CONFIRMED_AT_MS_FIELD_NUMBER: _ClassVar[int]
+    CONFLICTS_FIELD_NUMBER: _ClassVar[int]
     CONFLICT_COUNT_FIELD_NUMBER: _ClassVar[int]
     COPIED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    DOOMED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
     EXPIRED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
+    HAS_MORE_WAITING_FIELD_NUMBER: _ClassVar[int]
     KEEPS_FIELD_NUMBER: _ClassVar[int]
+    KEEPS_UNDOING_FIELD_NUMBER: _ClassVar[int]
     PHASE_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
@@ -475,11 +490,16 @@ class MirrorStatus(_message.Message):
     WAITING_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
     WAITING_SINCE_MS_FIELD_NUMBER: _ClassVar[int]
     agreed_at_ms: int
+    can_ask: bool
     confirmed_at_ms: int
     conflict_count: int
+    conflicts: _containers.RepeatedScalarFieldContainer[bytes]
     copied_key_count: int
+    doomed_key_count: int
     expired_key_count: int
+    has_more_waiting: bool
     keeps: bool
+    keeps_undoing: bool
     phase: MirrorPhase
     prefix: bytes
     problem: str
@@ -489,7 +509,7 @@ class MirrorStatus(_message.Message):
     uploads: bool
     waiting_key_count: int
     waiting_since_ms: int
-    def __init__(self, prefix: _Optional[bytes] = ..., uploads: bool = ..., phase: _Optional[_Union[MirrorPhase, str]] = ..., problem: _Optional[str] = ..., waiting_key_count: _Optional[int] = ..., waiting_since_ms: _Optional[int] = ..., agreed_at_ms: _Optional[int] = ..., copied_key_count: _Optional[int] = ..., undone_key_count: _Optional[int] = ..., keeps: bool = ..., root: _Optional[bytes] = ..., confirmed_at_ms: _Optional[int] = ..., stop_id: _Optional[int] = ..., conflict_count: _Optional[int] = ..., expired_key_count: _Optional[int] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[bytes] = ..., uploads: bool = ..., phase: _Optional[_Union[MirrorPhase, str]] = ..., problem: _Optional[str] = ..., waiting_key_count: _Optional[int] = ..., waiting_since_ms: _Optional[int] = ..., agreed_at_ms: _Optional[int] = ..., copied_key_count: _Optional[int] = ..., undone_key_count: _Optional[int] = ..., keeps: bool = ..., root: _Optional[bytes] = ..., confirmed_at_ms: _Optional[int] = ..., stop_id: _Optional[int] = ..., conflict_count: _Optional[int] = ..., expired_key_count: _Optional[int] = ..., has_more_waiting: bool = ..., can_ask: bool = ..., conflicts: _Optional[_Iterable[bytes]] = ..., doomed_key_count: _Optional[int] = ..., keeps_undoing: bool = ...) -> None: ...
 
 class Newcomer(_message.Message):
     __slots__ = ["endpoint", "name", "node_id"]
@@ -625,12 +645,16 @@ class RestoreStatus(_message.Message):
     def __init__(self, snapshot_at_ms: _Optional[int] = ..., deleted_key_count: _Optional[int] = ..., replaced_key_count: _Optional[int] = ...) -> None: ...
 
 class ResumeMirrorRequest(_message.Message):
-    __slots__ = ["keep_edge", "prefix"]
+    __slots__ = ["asks_first", "keep_edge", "prefer_edge", "prefix"]
+    ASKS_FIRST_FIELD_NUMBER: _ClassVar[int]
     KEEP_EDGE_FIELD_NUMBER: _ClassVar[int]
+    PREFER_EDGE_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
+    asks_first: bool
     keep_edge: bool
+    prefer_edge: bool
     prefix: bytes
-    def __init__(self, prefix: _Optional[bytes] = ..., keep_edge: bool = ...) -> None: ...
+    def __init__(self, prefix: _Optional[bytes] = ..., keep_edge: bool = ..., prefer_edge: bool = ..., asks_first: bool = ...) -> None: ...
 
 class ResumeMirrorResponse(_message.Message):
     __slots__ = []

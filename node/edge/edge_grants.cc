@@ -1,0 +1,34 @@
+#include "node/edge/edge_grants.h"
+
+#include <algorithm>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "base/error_reason.h"
+#include "node/mirror/prefixes.h"
+
+namespace slipstream::node {
+
+absl::Status LimitToGrants(Role role, const Grants& grants, v1::CheckInRequest& request) {
+  const auto is_of_anchor = [](const Grant& grant) {
+    return PrefixesOverlap(grant.prefix, kAnchorPrefix);
+  };
+  if (grants.is_limited() &&
+      std::none_of(grants.list().begin(), grants.list().end(), is_of_anchor)) {
+    return base::WithReason(
+        absl::PermissionDeniedError(absl::StrCat(
+            "this call needs the grants of an edge, and the client may only ", grants.InWords())),
+        base::kReasonAccessDenied);
+  }
+  if (!request.has_report()) return absl::OkStatus();
+  const auto is_foreign = [&](const v1::MirrorStatus& mirror) {
+    const Access access = mirror.uploads() ? Access::kWrite : Access::kRead;
+    return !MayDo(role, access) || !grants.CheckKey(AnchorKeyOf(mirror.prefix()), access).ok() ||
+           !grants.CheckRange(storage::RangeOfPrefix(mirror.prefix()), access).ok();
+  };
+  auto& mirrors = *request.mutable_report()->mutable_mirrors();
+  mirrors.erase(std::remove_if(mirrors.begin(), mirrors.end(), is_foreign), mirrors.end());
+  return absl::OkStatus();
+}
+
+}  // namespace slipstream::node

@@ -1,0 +1,28 @@
+// DownloadFollower: keeps the edge's copy equal to the hub, as soon as that changes.
+
+#ifndef SLIPSTREAM_NODE_MIRROR_DOWNLOAD_FOLLOWER_H_
+#define SLIPSTREAM_NODE_MIRROR_DOWNLOAD_FOLLOWER_H_
+
+#include "base/version.h"
+#include "node/mirror/comparison.h"
+#include "node/mirror/fence.h"
+#include "node/mirror/follower.h"
+#include "node/mirror/mirror_state.h"
+
+namespace slipstream::node {
+
+// Not thread-safe; owned by the run.
+class DownloadFollower final : public Follower {
+ public:
+  DownloadFollower(MirrorState* state, const MirrorSides& sides, Fence* fence)
+      : Follower(Way::kDown, state, sides, fence) {}
+
+ private:
+  void OnAgreed(base::Hlc reached) override;
+  void StepWriter() override;
+  void CheckOwner() override { AskWhetherItKeepsUp(sides_.hub); }
+};
+
+}  // namespace slipstream::node
+
+#endif  // SLIPSTREAM_NODE_MIRROR_DOWNLOAD_FOLLOWER_H_

@@ -1,0 +1,21 @@
+#include "node/mirror/mirror_state.h"
+
+#include <utility>
+
+#include "node/mirror/run_state.h"
+
+namespace slipstream::node {
+
+void MirrorState::Take(const RunEvent& event) {
+  run = Next(run, event);
+  Cover(Next(coverage, event));
+}
+
+void MirrorState::Cover(Coverage next) {
+  if (next.kind == coverage.kind && next.skipped == coverage.skipped) return;
+  coverage = std::move(next);
+  if (auto gaps = GapsOf(coverage, options.mirrored.range()))
+    host.SetGaps(options.mirrored, *std::move(gaps), gap_cause());
+}
+
+}  // namespace slipstream::node
