@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "cli/report/mirror_report.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "slipstream/v1/admin.pb.h"
@@ -74,6 +75,23 @@ TEST(HealthTest, AdvisesAnUpdateOfAnEdgeThatKnowsNoRenewalAndNoHistory) {
   edge.set_certificate_expires_at_ms(1000);
   EXPECT_THAT(Examine(answers).tasks,
               ElementsAre(HasSubstr("--keep, update"), HasSubstr("0.4.0 takes none from the hub")));
+}
+
+TEST(HealthTest, NamesAnEdgeWhoseOwnNodesCertificateEnds) {
+  NodeAnswers answers = Cluster(3);
+  v1::EdgeStatus& edge = *answers.fleet->add_edges();
+  edge.set_name("shop");
+  edge.set_connected(true);
+  edge.mutable_report()->set_node_certificate_expires_at_ms(1000);
+  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("--tls-dir ends soon or has ended")));
+}
+
+TEST(HealthTest, SaysThatACountOfWaitingKeysHasStoppedShort) {
+  v1::MirrorStatus mirror;
+  mirror.set_waiting_key_count(7);
+  EXPECT_THAT(DescribeMirror(mirror, 0), HasSubstr("; 7 keys wait"));
+  mirror.set_has_more_waiting(true);
+  EXPECT_THAT(DescribeMirror(mirror, 0), HasSubstr("; at least 7 keys wait"));
 }
 
 TEST(HealthTest, SaysWhoIsDownAndSinceWhen) {

@@ -68,6 +68,16 @@ TEST_F(FleetTest, AwaitsTheEdgesOfANodeThatIsGoneForAsLongAsTheyMayBeSilent) {
     EXPECT_EQ(roster.Read(absl::Seconds(seconds)).value()[0].awaited(), seconds < 70) << seconds;
 }
 
+TEST_F(FleetTest, LeavesRoomForOthersBesideANameWithManyMachines) {
+  Fleet fleet(serving().service, {.machines_max = 1});
+  v1::CheckInRequest second = From("shop");
+  second.mutable_report()->set_actor(2);
+  EXPECT_OK(fleet.CheckIn(From("shop")));
+  EXPECT_THAT(fleet.CheckIn(second), StatusIs(absl::StatusCode::kResourceExhausted));
+  EXPECT_OK(fleet.CheckIn(From("shop")));
+  EXPECT_OK(fleet.CheckIn(From("shop0")));
+}
+
 TEST_F(FleetTest, RefusesAnEdgeTooManyAndALongCheckIn) {
   Fleet fleet(serving().service, {.edges_max = 1});
   EXPECT_OK(fleet.CheckIn(From("one")));

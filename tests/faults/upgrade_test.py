@@ -513,6 +513,31 @@ class RollingUpgradeWithMirrors(MixedRepair, OldSnapshot, RollingUpgradeWithEpoc
     edge.program = cluster.Node.program
     self.assert_copies(hub[0], [edge.start()], written)
 
+  def test_a_new_disk_is_resumed_between_an_edge_and_a_hub_of_different_versions(self):
+    hub = self.start_with_certificates()
+    for name, program in (("new", cluster.Node.program), ("old", (released,))):
+      edge = self.edge_of(hub, name)
+      edge.program = program
+      key, other = (f"{name}/{each}".encode() for each in ("conflict", "other"))
+      edges.put_all(edge.start(), {key: b"first disk", other: b"first disk"})
+      self.assert_mirrored(edge, hub[0])
+      edge.kill()
+      shutil.rmtree(edge.directory)
+      for node in hub:
+        self.assertEqual(node.stop(), 0)
+      wait_for_outcome("OK", edge.start().put, key, b"second disk")
+      for node in hub:
+        node.program = (released,) if name == "new" else cluster.Node.program
+        node.start()
+      cluster.wait_for_votes(hub)
+      edges.wait_for_problem(edge, f"{name}/".encode(), "this disk is new")
+      self.ctl(edge, "mirror", "resume")
+      self.assert_mirrored(edge, hub[0])
+      self.assertEqual(edges.values(hub[0], f"{name}/".encode()),
+                       {key: b"first disk", other: b"first disk"})
+      keeper, aside = (hub[0], b"mirror:new/,") if name == "new" else (edge, b"mirror-replaced:")
+      self.assertEqual(list(edges.values(keeper, aside).values()), [b"second disk"])
+
   def edge_of(self, hub, name: str, *upload_flags: str) -> cluster.Node:
     """Returns an edge that uploads NAME/, which is allowed at the hub and not started yet."""
     prefixes = ("--download=config/", f"--upload={name}/")

@@ -1,11 +1,9 @@
 #!/usr/bin/python3
 """Edges behind NAT and a hub of three with certificates, while both sides write."""
 
-import itertools
 import os
 import shutil
 import sys
-import threading
 import time
 import unittest
 
@@ -14,6 +12,7 @@ import edges  # noqa: E402
 import network  # noqa: E402
 from edges import cluster, harness, kv, values, wait_for_problem, wait_until_none  # noqa: E402
 from secure_network import SecureNetwork  # noqa: E402
+from writer import Writer  # noqa: E402
 
 HUB_HOSTS, EDGE_HOSTS = range(1, 7), range(7, 11)
 
@@ -23,35 +22,6 @@ def setUpModule():
   net = SecureNetwork(EDGE_HOSTS[-1])
   unittest.addModuleCleanup(net.close)
   net.drop_calls((hub - 1, edge - 1) for hub in HUB_HOSTS for edge in EDGE_HOSTS)
-
-
-class Writer(threading.Thread):
-  """Puts new keys through `nodes` in turn, and deletes every third again."""
-
-  def __init__(self, nodes: list, prefix: bytes):
-    super().__init__(daemon=True)
-    self.nodes, self.prefix = nodes, prefix
-    self.kept, self.deleted = set(), set()  # As far as that was acknowledged.
-    self._ends = threading.Event()
-    self.start()
-
-  def run(self):
-    for number in itertools.takewhile(lambda _: not self._ends.wait(0.03), itertools.count()):
-      node, key = self.nodes[number % len(self.nodes)], b"%s%d" % (self.prefix, number)
-      if cluster.outcome_of(node.put, key, key, seconds=2, level=kv.LEVEL_QUORUM) != "OK":
-        continue
-      if number % 3:
-        self.kept.add(key)
-      elif cluster.outcome_of(node.delete, key, seconds=2, level=kv.LEVEL_QUORUM) == "OK":
-        self.deleted.add(key)
-
-  def wait_for_progress(self):
-    count = len(self.kept) + 5
-    wait_until_none(lambda: len(self.kept) < count)
-
-  def end(self):
-    self._ends.set()
-    self.join()
 
 
 class FleetTest(edges.TestCase):

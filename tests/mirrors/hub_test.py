@@ -1,17 +1,21 @@
 #!/usr/bin/python3
 """What an operator sees and does at the hub, without a visit to the edge."""
 
+import base64
+import contextlib
 import os
 import pathlib
+import re
 import shutil
 import signal
 import socket
 import socketserver
 import sys
 import threading
+import time
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from edges import (cluster, content, harness, mirror_of, put_all, values,  # noqa: E402
+from edges import (cluster, content, harness, kv, mirror_of, put_all, values,  # noqa: E402
                    wait_for_problem, wait_until_none)
 from pair import TestCase, ask, noise  # noqa: E402
 
@@ -45,10 +49,8 @@ class OrderTest(HubTestCase):
     self.assert_mirrored(self.edge, self.hub)
 
   def test_an_old_disk_is_told_of_and_resumed_with_the_side_that_is_named(self):
-    self.edge.stop()
-    shutil.rmtree(self.edge.directory)
-    shutil.move(self.path("copy"), self.edge.directory)
-    self.edge.start().put(b"shop/total", b"3")
+    self.restore_edge()
+    self.edge.put(b"shop/total", b"3")
     self.wait_for_states("stopped")
     self.assertRegex(self.ctl(self.hub, "status").text, r"mirror\s+resume\s+--edge\s+edge")
     wait_until_none(
@@ -62,6 +64,52 @@ class OrderTest(HubTestCase):
                      {b"shop/total": b"3", b"shop/day": b"2", b"shop/later": b"2"})
     self.assertEqual(list(values(self.edge, b"mirror-replaced:shop/total@").values()), [b"2"])
     self.wait_for_states("agrees")
+
+  def restore_edge(self):
+    self.edge.stop()
+    shutil.rmtree(self.edge.directory)
+    shutil.move(self.path("copy"), self.edge.directory)
+    self.edge.start()
+
+  def test_the_loser_of_a_conflict_is_named_and_stays_at_the_hub_until_it_is_deleted(self):
+    self.restore_edge()
+    self.edge.put(b"shop/total", b"3")
+    self.wait_for_states("stopped")
+    self.assertIn('"shop/total"', self.ctl(self.hub, "mirror", "resume", "--all", code=2).error)
+    self.ctl(self.hub, "mirror", "resume", "--all", "--prefer=hub")
+    self.assertEqual(self.edge.get(b"shop/total").value, b"2")
+    aside = values(self.hub, b"mirror:shop/,replaced:shop/total@")
+    self.assertEqual(list(aside.values()), [b"3"])
+    self.assertRegex(self.ctl(self.hub, "status").text, r"set\s+aside\s+1\s+value")
+    self.hub.delete(*aside)
+    self.assertNotIn("aside", self.ctl(self.hub, "status").text)
+
+  def test_what_was_deleted_since_the_copy_goes_with_consent_and_does_not_return(self):
+    self.edge.delete(b"shop/day")
+    self.assert_mirrored(self.edge, self.hub)
+    self.restore_edge()
+    self.wait_for_states("stopped")
+    self.assertRegex(self.ctl(self.hub, "mirror", "resume", "--all", code=2).error,
+                     "(?s)1 key.*--yes")
+    self.assertEqual(self.edge.get(b"shop/day").value, b"1")
+    self.ctl(self.hub, "mirror", "resume", "--all", "--yes")
+    self.assert_mirrored(self.edge, self.hub)
+    self.assertEqual(values(self.hub, b"shop/"), {b"shop/total": b"2", b"shop/later": b"2"})
+
+  def test_a_revert_leaves_an_upload_alone_unless_it_names_it(self):
+    saved = self.ctl(self.hub, "snapshot", "fetch", self.path("backup"), "-o", "json").json["path"]
+    self.edge.delete(b"shop/day")
+    self.edge.put(b"shop/new", b"3")
+    self.assert_mirrored(self.edge, self.hub)
+    self.edge.stop()
+    self.hub.put(b"other")
+    uploaded = values(self.hub, b"shop/")
+    revert = ("snapshot", "revert", saved, "--yes", "-o", "json")
+    done = self.ctl(self.hub, *revert, f"--undo-file={self.path('undo')}")
+    self.assertEqual((done.json["uploaded"], done.json["delete"]), (2, 1))
+    self.assertEqual(values(self.hub, b"shop/"), uploaded)
+    self.ctl(self.hub, *revert, "--prefix=shop/", f"--undo-file={self.path('undo2')}")
+    self.assertEqual(values(self.hub, b"shop/").keys(), {b"shop/total", b"shop/day", b"shop/later"})
 
   def test_a_clone_has_a_row_of_its_own_and_takes_over_only_with_consent(self):
     clone = cluster.Node(self.path("copy"), name="edge", flags=(
@@ -185,6 +233,76 @@ class TermsTest(HubTestCase):
     self.assertEqual(content(self.hub, b"shop/"), {**history, b"shop/new": (b"4", 0)})
     self.assertEqual(values(edge, b"shop/"), {b"shop/new": b"4"})
 
+  def test_a_history_gets_back_what_it_has_lost_from_the_edge_or_by_a_revert(self):
+    self.ctl(self.hub, "mirror", "add", "--upload=shop/", "--keep")
+    edge = self.start_edge(HEARTBEAT)
+    history = {b"shop/stored": b"1", b"shop/deleted": b"2"}
+    put_all(edge, history)
+    self.ctl(edge, "wait", "--mirrored")
+    saved = self.ctl(self.hub, "snapshot", "fetch", self.path("backup"), "-o", "json").json["path"]
+    edge.delete(b"shop/deleted")
+    edge.stop()
+    self.ctl(self.hub, "delete", "--prefix=shop/", "--yes")
+    self.ctl(edge.start(), "wait", "--mirrored")
+    self.assertEqual(values(self.hub, b"shop/"), {b"shop/stored": b"1"})
+    self.ctl(self.hub, "snapshot", "revert", saved, "--yes", f"--undo-file={self.path('undo')}")
+    self.assertEqual(values(self.hub, b"shop/"), history)
+
+  def test_members_without_the_hub_keep_expired_values_until_those_are_uploaded(self):
+    self.ctl(self.hub, "mirror", "add", "--upload=shop/", "--keep")
+    peers = [f"127.0.0.1:{port}" for port in harness.free_ports(3)]
+    flags = ("--upload=shop/", "--expired-grace=1s", "--segment-bytes=4280320")
+    first, *others = members = [
+        cluster.Node(self.path(f"e{index}"), name=f"e{index}", listen=peer, peers=",".join(peers),
+                     flags=flags + (f"--hub={self.hub_address}",) * (index == 0))
+        for index, peer in enumerate(peers)]
+    for member in members:
+      self.addCleanup(member.discard)
+      member.start()
+    cluster.wait_for_votes(members)
+    self.ctl(first, "wait", "--mirrored")
+    first.stop()
+    sale, scrap = noise(1000), noise(100_000)
+    for key, value in ((b"shop/sale", sale), (b"scrap", scrap)):
+      others[0].put(key, value, ttl={"seconds": 1}, level=kv.LEVEL_QUORUM)
+
+    def still_has_scrap() -> bool:
+      """More scrap seals the segment, and compaction then passes over both keys."""
+      others[0].put(b"more", noise(500_000), level=kv.LEVEL_QUORUM)
+      with contextlib.suppress(FileNotFoundError):
+        return any(scrap in path.read_bytes()
+                   for member in others for path in pathlib.Path(member.directory).glob("*.log"))
+      return True
+
+    wait_until_none(still_has_scrap)
+    first.start()
+    wait_until_none(lambda: values(self.hub, b"shop/") != {b"shop/sale": sale})
+
+  def test_status_tells_when_an_edge_keeps_undoing_what_the_hub_consumes(self):
+    edge = self.start_edge(HEARTBEAT)
+    edge.put(b"shop/order", b"1")
+    self.assert_mirrored(edge, self.hub)
+    self.assertNotIn("undone", self.ctl(self.hub, "status").text)
+
+    def is_untold() -> bool:
+      self.hub.delete(b"shop/order")
+      wait_until_none(lambda: b"shop/order" not in values(self.hub, b"shop/"))
+      return "undone" not in self.ctl(self.hub, "status").text
+
+    wait_until_none(is_untold)
+
+  def test_the_metric_of_the_longest_absence_stands_still_while_an_edge_is_away(self):
+    began_at = int(time.time())
+    edge = self.start_edge(HEARTBEAT)
+    self.wait_for_states("agrees")
+    edge.stop()
+    ended_at = time.time()
+    wait_until_none(
+        lambda: b'slipstream_edges{state="away"} 1\n' not in ask(self.hub, "/metrics").body)
+    seen_at = re.search(rb"^slipstream_edges_oldest_seen_timestamp_seconds (\S+)$",
+                        ask(self.hub, "/metrics").body, re.MULTILINE)[1]
+    self.assertTrue(began_at <= float(seen_at) <= ended_at, (began_at, seen_at, ended_at))
+
   def test_an_upload_stops_growing_at_its_limit_until_that_is_lifted(self):
     self.ctl(self.hub, "mirror", "add", "--upload=shop/", "--bytes-max=1MiB")
     edge = self.start_edge(HEARTBEAT)
@@ -203,8 +321,9 @@ class Tunnel(socketserver.StreamRequestHandler):
 
   def handle(self):
     target = self.rfile.readline().split()[1].decode()
-    while self.rfile.readline().strip():
-      pass
+    while header := self.rfile.readline().strip():
+      if header.lower().startswith(b"proxy-authorization:"):
+        self.server.logins.add(base64.b64decode(header.split()[-1]))
     self.server.targets.add(target)
     with socket.create_connection(("127.0.0.1", int(target.split(":")[1]))) as hub:
       self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
@@ -224,16 +343,16 @@ class LinkTest(HubTestCase):
 
   def test_an_edge_reaches_its_hub_through_a_proxy(self):
     proxy = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Tunnel)
-    proxy.daemon_threads, proxy.targets = True, set()
+    proxy.daemon_threads, proxy.targets, proxy.logins = True, set(), set()
     threading.Thread(target=proxy.serve_forever, daemon=True).start()
     self.addCleanup(proxy.shutdown)
     self.hub.put(b"config/a", b"1")
     name = self.hub_address.replace("127.0.0.1", "localhost")
     edge = self.start("edge", f"--hub={name}", "--download=config/",
-                      f"--hub-proxy=http://127.0.0.1:{proxy.server_address[1]}",
+                      f"--hub-proxy=http://me:a@b/c#d?e%25f@127.0.0.1:{proxy.server_address[1]}",
                       variables={"no_proxy": "localhost"})
     self.assert_mirrored(edge, self.hub)
-    self.assertEqual(proxy.targets, {name})
+    self.assertEqual((proxy.targets, proxy.logins), ({name}, {b"me:a@b/c#d?e%f"}))
 
 
 if __name__ == "__main__":

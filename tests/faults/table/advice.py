@@ -7,7 +7,10 @@ from pathlib import Path
 from typing import List, Optional
 
 from machine import Machine, wait_until_none
+import edges
+from cluster import kv
 from sites import SECONDS_MAX, Site
+from till import SET_ASIDE
 from workload import PRECIOUS, Workload, refusal_of
 
 _NOTICE = "This notice ends by itself after a day."
@@ -126,6 +129,15 @@ class Operator:
     return hub.slipctl("mirror", "resume", prefix, f"--edge={machine.name}", "--prefer=edge",
                        "--yes", f"--timeout={SECONDS_MAX}s").code == 0
 
+  def take_replaced_values(self, machine: Machine, prefix: str) -> bool:
+    """The till may replace more meanwhile, so only the keys that were read are deleted."""
+    values = edges.values(machine, prefix.encode())
+    if prefix.encode() == SET_ASIDE:
+      self._workload.till.taken.update(values.values())
+    for key in values:
+      machine.delete(key, level=kv.LEVEL_ALL)
+    return bool(values)
+
   def start_over(self, machine: Machine, until: str) -> bool:
     if self._is_past(until) or f"start_over at {machine}" in self.deeds:
       return False
@@ -182,6 +194,8 @@ ADVICE = (
     (r"restart this node to end this notice", Operator.restart),
     (r'of "(?P<prefix>[^"]+)" is stopped.*slipctl mirror resume --edge (?P<name>\w+)',
      Operator.resume_mirror),
+    (r'has set aside .* slipctl scan "(?P<prefix>[^"]+)" at the hub, and delete',
+     Operator.take_replaced_values),
     (rf"{_UNTIL}.*at once after `slipctl member start-over`", Operator.start_over),
     (r"slipctl import (?P<path>\S+) if they are wanted", Operator.import_unconfirmed),
     (r"has set data aside .* in (?P<path>\S+); take", Operator.delete_folder),

@@ -12,13 +12,14 @@ from name_server import NameServer
 from ports import RULES
 from relay import Relay
 
-DOWNLOAD, FOLDER, UPLOAD = b"price/", b"config/", b"sale/"
+DOWNLOAD, FOLDER, UPLOAD, TILL = b"price/", b"config/", b"sale/", b"till/"
 HOUR, DAY = 3600, 24 * 3600
 SECONDS_MAX = 2 * cluster.SECONDS_MAX
 _CERTIFICATE_SECONDS = 1000 * DAY
 _SPARE = "n4"
 _PREFIXES = (f"--download={DOWNLOAD.decode()}", f"--download={FOLDER.decode()}",
              f"--upload={UPLOAD.decode()}")
+_TILL_FLAG = f"--upload={TILL.decode()}"
 
 
 class Struck(enum.Enum):
@@ -37,6 +38,8 @@ class Needs(NamedTuple):
   has_real_disks: bool = False  # They are read past the page cache, but take longer.
   has_links: bool = False  # The voters reach each other through relays.
   has_names: bool = False  # The voters know each other by name, and each has a name server.
+  has_till: bool = False  # The edge uploads TILL too.
+  keeps: bool = False  # The hub keeps the history of that.
 
 
 def _tasks_of(machines: List[Machine]) -> List[Tuple[Machine, str]]:
@@ -54,6 +57,8 @@ class Site(contextlib.ExitStack):
   def __init__(self, folder: Path, kind: Struck, needs: Needs):
     super().__init__()
     self.folder, self.kind, self._needs = folder, kind, needs
+    self.keeps = needs.keeps
+    self._prefixes = _PREFIXES + (_TILL_FLAG,) * needs.has_till
     self.clock = Clock(str(folder / "true.clock"))
     self.voters: List[Machine] = []
     self.sound_voters: List[Machine] = []
@@ -172,7 +177,8 @@ class Site(contextlib.ExitStack):
     # They are old and last long, so that a wrong clock is not also an accident of certificates.
     self.clock.set(-30 * DAY)
     self._cert("init")
-    for kind, name, *flags in (("client", "admin", "--role=admin"), ("client", "shop", *_PREFIXES),
+    for kind, name, *flags in (("client", "admin", "--role=admin"),
+                               ("client", "shop", *self._prefixes),
                                *(("node", name, f"--host=127.0.0.1,{name}.test")
                                  for name in (*names, _SPARE))):
       self._cert(kind, name, *flags, f"--valid-for={_CERTIFICATE_SECONDS}s",
@@ -217,11 +223,13 @@ class Site(contextlib.ExitStack):
     return endpoint.replace("127.0.0.1", f"{target}.test") if self._needs.has_names else endpoint
 
   def _start_edge(self):
-    self.entry.type("mirror", "add", *_PREFIXES)
+    self.entry.type("mirror", "add", *self._prefixes)
+    if self.keeps:
+      self.entry.type("mirror", "add", _TILL_FLAG, "--keep")
     # Until the edge has chosen one of its addresses, all lead to the same node.
     hub = ",".join(self._link("shop", voter.name, self.entry.endpoint) for voter in self.voters)
     self.edge = self._add("shop", None, f"--hub={hub}", f"--hub-tls-dir={self._tls('shop')}",
-                          "--hub-heartbeat=2s", *_PREFIXES,
+                          "--hub-heartbeat=2s", *self._prefixes,
                           listen=f"127.0.0.1:{harness.free_ports(1)[0]}")
     self.edge.type("wait", "--mirrored")
     for voter in self.voters:

@@ -29,6 +29,7 @@ from outages import (boot_with_a_clock_ahead, boot_with_a_clock_behind, briefly_
                      silent_name_server, suspended_machine, suspended_while_cut_off)
 from promises import NO_LOSS, Loss, Phase
 from routines import Routine, backup, export, replacement, restart, routines_for
+from shops import TILL_ACCIDENTS, at_a_till, till_gets_a_new_disk_offline, till_gets_an_old_copy
 from sites import SECONDS_MAX, UPLOAD, Needs, Site, Struck
 from workload import Workload
 
@@ -57,9 +58,10 @@ DAMAGED = Loss("the key whose only copy is damaged", lambda key: key.is_hit)
 SET_ASIDE = Loss("the write from the future, which the node sets aside", lambda key: key.is_hit)
 SINCE_THE_COPY = Loss("the writes since the copy was made", lambda key: key.phase == Phase.BEFORE,
                       instead=lambda key: key.earlier_values)
-UNDONE = Loss("no key, but the resume undoes deletes and overwrites that were made at the edge",
-              lambda key: key.key.startswith(UPLOAD) and key.phase != Phase.STOCK,
-              instead=lambda key: key.earlier_values - {None})
+UNMERGED = Loss("nothing, but an old disk serves its own values of the upload until the resume",
+                lambda key: key.key.startswith(UPLOAD) and key.phase == Phase.BEFORE,
+                instead=lambda key: key.earlier_values - {None}, is_lasting=False)
+SAMPLED_TILLS = {(till_gets_a_new_disk_offline, True), (till_gets_an_old_copy, False)}
 
 TABLE = [
     Cell(clock_ahead, LONE, may_lose=EXPIRED),
@@ -135,17 +137,21 @@ TABLE = [
 
     Cell(new_disk, VOTER, release_only=True),
     Cell(new_disk, LEADER),
-    Cell(new_disk, EDGE, may_lose=UNDONE),
+    Cell(new_disk, EDGE, release_only=True),
 
     Cell(old_copy, LONE, may_lose=SINCE_THE_COPY, release_only=True),
     Cell(old_copy, VOTER),
     Cell(old_copy, LEADER, release_only=True),
-    Cell(old_copy, EDGE, may_lose=UNDONE, release_only=True),
+    Cell(old_copy, EDGE, may_lose=UNMERGED, release_only=True),
 
     Cell(restored_snapshot, LONE, may_lose=SINCE_THE_COPY, release_only=True),
     Cell(restored_snapshot, VOTER),
     Cell(restored_snapshot, LEADER, release_only=True),
-    Cell(restored_snapshot, EDGE, may_lose=UNDONE, release_only=True),
+    Cell(restored_snapshot, EDGE, may_lose=UNMERGED, release_only=True),
+
+    *(Cell(at_a_till(blow, keeps), EDGE, UNMERGED if blow is till_gets_an_old_copy else NO_LOSS,
+           release_only=(blow, keeps) not in SAMPLED_TILLS)
+      for blow in TILL_ACCIDENTS for keeps in (False, True)),
 
     Cell(hanging_disk, LONE, release_only=True),
     Cell(hanging_disk, VOTER, routine=backup),

@@ -10,6 +10,7 @@ from folder import Folder
 from promises import Loss, Phase, Promises
 from races import Races
 from sites import DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Site
+from till import Till
 
 DATA = b"data/"  # Keys of the hub that no mirror copies.
 SCRAP = b"scrap/"  # Keys that only take room, and of which nothing is promised.
@@ -65,6 +66,7 @@ class Workload:
     for machine in site.machines:
       self.add_client(machine)
     self.folder = Folder(site)
+    self.till: Optional[Till] = None  # Its accident opens it.
     self.races = Races(site, self.clients)
     self.bulk_prefix = (UPLOAD if site.edge in site.struck else DATA) + b"bulk/"
     self._hub_rounds, self._edge_rounds, self._bulks = (itertools.count() for _ in range(3))
