@@ -28,6 +28,11 @@ void ClockStanding::OnStep(absl::Duration step) {
   BeginEra();
 }
 
+void ClockStanding::OnSuspend() {
+  challengers_.clear();
+  Doubt();
+}
+
 void ClockStanding::OnCompared(const std::string& endpoint, uint64_t era,
                                const Comparison& comparison) {
   if (era != era_) return;

@@ -53,7 +53,7 @@ class ClockStanding {
 
   // The wall clock was set forward by `step`, or back if that is negative.
   void OnStep(absl::Duration step);
-  void OnSuspend() { Doubt(); }
+  void OnSuspend();
   // Takes the result of an exchange that began in `era`.
   void OnCompared(const std::string& endpoint, uint64_t era, const Comparison& comparison);
   // The peer has failed to answer, or is no longer called.

@@ -35,7 +35,8 @@ absl::StatusOr<std::vector<Holder>> ReadHolders(const AuthorityDirectory& author
     if (const absl::Status status = authority.CheckInForce(certificate); !status.ok()) {
       return absl::FailedPreconditionError(absl::StrCat(
           path, ": ", status.message(), "\nhint: leave it out, or let it in anew: slipctl cert ",
-          identity->role == node::Role::kPeer ? "node " : "client ", identity->name, " --replace"));
+          identity->role == node::Role::kPeer ? "node " : "client ", identity->name,
+          " --replace, with the flags that it was first made with"));
     }
     holders.push_back(
         {.path = path, .identity = *std::move(identity), .certificate = std::move(certificate)});

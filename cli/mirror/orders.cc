@@ -260,12 +260,14 @@ absl::StatusOr<ExitCode> ReportStops(const std::vector<Stop>& stops, Client& cli
   Json all = Json::array();
   absl::Status status;
   for (const Stop& stop : stops) {
-    Json& json = all.emplace_back(
-        Json{{"edge", stop.label}, {"has_caught_up", stop.is_over && !stop.has_failed}});
+    const std::string problem = Escape(stop.mirror.problem());
+    const bool has_caught_up = stop.is_over && problem.empty();
+    Json& json = all.emplace_back(Json{{"edge", stop.label}, {"has_caught_up", has_caught_up}});
     AddKey(stop.mirror.prefix(), json, "prefix");
     const std::string said =
-        stop.InWords() + (stop.has_failed ? " is still stopped: " + Escape(stop.mirror.problem())
-                          : stop.is_over  ? " has caught up"
+        stop.InWords() + (stop.has_failed ? " is still stopped: " + problem
+                          : has_caught_up ? " has caught up"
+                          : stop.is_over  ? " goes on, but " + problem
                                           : " gets its order if the edge is back within 30 days");
     if (stop.has_failed) status.Update(absl::FailedPreconditionError(said));
     if (session.format == OutputFormat::kTable) session.out << said << "\n";

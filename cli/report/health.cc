@@ -269,7 +269,7 @@ void AddDamage(const NodeAnswers& answers, std::vector<std::string>& tasks) {
   if (!answers.status.mirrors().empty()) {
     absl::StrAppend(&tasks.back(),
                     "A mirror fetches those that the hub has; check the disk. Put the others "
-                    "again: a delete would also remove the hub's copy.",
+                    "again: without --keep, a delete would also remove the hub's copy.",
                     keys.empty() ? "" : " Among them: ", absl::StrJoin(keys, ", "));
     return;
   }

@@ -13,6 +13,7 @@
 #include "node/edge/hub_side.h"
 #include "node/mirror/anchor.h"
 #include "node/mirror/mirror.h"
+#include "node/mirror/run_state.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/real_clock.h"
 #include "storage/quoted_key.h"
@@ -22,6 +23,7 @@ namespace {
 
 // How often it looks whether there is news for the hub, or the first download is complete.
 constexpr absl::Duration kEdgeLookPeriod = absl::Milliseconds(500);
+constexpr absl::Duration kPairingLookPeriod = absl::Milliseconds(100);
 // The member that runs an upload holds the floor for all.
 constexpr base::Hlc kNoHold = ~base::Hlc{0};
 
@@ -73,7 +75,7 @@ Edge::Edge(const EdgeOptions& options, Parts parts) : options_(options), parts_(
         AwaitDownload(each);
       } else if (options_.hub.empty()) {
         own_side_->SetHold(each.range(), {.tombstones_after = kNoHold});
-        SpareUpload(each);
+        FollowPairing(each);
       }
     }
     if (options_.hub.empty()) return;
@@ -233,15 +235,18 @@ void Edge::AwaitDownload(const MirroredPrefix& mirrored) {
                   callbacks_->OnOutcome(take));
 }
 
-// The member that runs the upload may be off, and must then find the values at the others.
-void Edge::SpareUpload(const MirroredPrefix& mirrored) {
+// The member that runs the upload may be off, and must then find the values at the others. While it
+// fetches, they lack keys too.
+void Edge::FollowPairing(const MirroredPrefix& mirrored) {
   const auto take = [this, &mirrored](const absl::StatusOr<std::vector<MaybeContent>>& read) {
     if (read.ok()) {
       const Pairing pairing =
           ParsePairing(read->front().value_or(KeyContent()).value).value_or(Pairing());
+      const Coverage coverage = CoverageOf(mirrored.direction, absl::make_optional(pairing));
+      SetGaps(mirrored, *GapsOf(coverage, mirrored.range()), GapCause::kNotCopied);
       own_side_->SetHold(mirrored.range(), {kNoHold, pairing.copied_hlc, pairing.anchor.keeps});
     }
-    callbacks_->After(MirrorOptions().tick(), [this, &mirrored] { SpareUpload(mirrored); });
+    callbacks_->After(kPairingLookPeriod, [this, &mirrored] { FollowPairing(mirrored); });
   };
   own_side_->Read({PairingKeyOf(mirrored.prefix)}, gossip::Level::kOne,
                   callbacks_->OnOutcome(take));

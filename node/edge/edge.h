@@ -89,7 +89,7 @@ class Edge final : private MirrorHost {
 
   std::vector<MirrorReport> GatherReports() const;
   void AwaitDownload(const MirroredPrefix& mirrored);
-  void SpareUpload(const MirroredPrefix& mirrored);
+  void FollowPairing(const MirroredPrefix& mirrored);
   void CheckIn();
   void Obey(const v1::MirrorOrder& order);
 

@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
+#include "base/key_id.h"
 #include "storage/frame_size.h"
+#include "storage/options.h"
 
 namespace slipstream::node {
 namespace {
@@ -16,6 +19,15 @@ constexpr absl::Duration kHubValueLife = absl::Hours(24 * 30);
 
 KeyContent CopyOfHubValue(const KeyContent& at_hub, absl::Time now) {
   return {at_hub.value, static_cast<uint64_t>(absl::ToUnixMillis(now + kHubValueLife))};
+}
+
+// Of a key that is too long for that, its hash replaces the end.
+std::string KeyOfCopy(absl::string_view prefix, absl::string_view key, absl::Time now) {
+  std::string end = absl::StrCat("@", absl::ToUnixMillis(now));
+  const size_t room = storage::Limits().key_bytes_max - prefix.size();
+  if (key.size() + end.size() > room)
+    end = absl::StrCat("~", absl::BytesToHexString(base::KeyIdOf(key).view()), end);
+  return absl::StrCat(prefix, key.substr(0, room - end.size()), end);
 }
 
 int64_t LogBytesOf(const std::string& key, const MaybeContent& content) {
@@ -199,6 +211,10 @@ void Copier::Prepare(Deed deed, size_t index, absl::Time now) {
     case Deed::kSkipDamaged:
       return Skip(index, absl::DataLossError("it is damaged at the hub"),
                   SkippedKeys::Until::kLater);
+    case Deed::kSkipUnsent:
+      return skipped_.Add(entry.key,
+                          {absl::DataLossError("it is damaged here, and the hub lacks its value; "
+                                               "put it again, or delete it")});
     case Deed::kSkipExpired:
       return skipped_.Add(entry.key,
                           {absl::UnavailableError(
@@ -279,10 +295,9 @@ void Copier::PrepareNote(size_t index, bool is_fetched) {
 
 void Copier::SetAsideAtHub(size_t index, KeyContent content, absl::Time now) {
   ++work_->tally.set_aside;
-  work_->at_hub.writes.push_back(
-      {absl::StrCat(ReplacedAtHubPrefixOf(state_.options.mirrored.prefix),
-                    dirty_.batch()[index].key, "@", absl::ToUnixMillis(now)),
-       std::move(content)});
+  work_->at_hub.writes.push_back({KeyOfCopy(ReplacedAtHubPrefixOf(state_.options.mirrored.prefix),
+                                            dirty_.batch()[index].key, now),
+                                  std::move(content)});
 }
 
 bool Copier::PrepareAtHub(size_t index, MaybeContent wanted) {
@@ -309,8 +324,7 @@ bool Copier::PrepareAtHub(size_t index, MaybeContent wanted) {
 
 void Copier::PrepareCopy(size_t index, KeyContent content, absl::Time now) {
   work_->at_edge.writes.push_back(
-      {absl::StrCat(kReplacedPrefix, dirty_.batch()[index].key, "@", absl::ToUnixMillis(now)),
-       std::move(content)});
+      {KeyOfCopy(kReplacedPrefix, dirty_.batch()[index].key, now), std::move(content)});
 }
 
 void Copier::WriteEdge(Executor::Task then) {

@@ -18,7 +18,8 @@ Errand::Errand(Way way, MirrorState* state, const MirrorSides& sides, Fence* fen
   const bool drops = way == Way::kMerge && state->resume->side == ResumeSide::kEdgeOnly;
   if (way == Way::kFetch) shared_.emplace(SharedValues::Use::kNote, state, sides, fence);
   if (drops && !state->keeps) shared_.emplace(SharedValues::Use::kFindFetched, state, sides, fence);
-  dirty_.MarkIncomplete();
+  // The search of a history begins with a check, which finds all that a merge has to decide.
+  if (!state->keeps) dirty_.MarkIncomplete();
   Step();
 }
 

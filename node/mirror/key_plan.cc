@@ -53,7 +53,7 @@ bool IsOfEarlierDisk(const KeySides& key, const PlanTerms& terms) {
 Deed PlanKeptUpload(const KeySides& key, const PlanTerms& terms) {
   const KeyRecord& own = key.at_edge;
   if (own.state == State::kDamaged && !HasEnded(own, terms.now))
-    return key.at_hub.has_value() && !HasOtherDamagedValue(key) ? Deed::kFetch : Deed::kNothing;
+    return key.at_hub.has_value() && !HasOtherDamagedValue(key) ? Deed::kFetch : Deed::kSkipUnsent;
   const bool is_due =
       own.state == State::kStored && key.at_hub != KeyContent{.value = own.content.value};
   if (!is_due) return Deed::kNothing;

@@ -60,6 +60,7 @@ enum class Deed {
   kCountConflict,
   kCountDoomed,  // The edge would delete it.
   kSkipDamaged,  // The hub cannot give the value that the edge needs.
+  kSkipUnsent,   // The edge cannot read a value that its history lacks.
   kSkipExpired,  // It has long expired by the edge's clock, but not by the hub's.
 };
 

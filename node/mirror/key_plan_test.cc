@@ -85,7 +85,7 @@ TEST(KeyPlanTest, FetchesADamagedValueOnlyIfTheHubHasTheSame) {
     key.at_edge.digest = base::DigestOfValue("hub");
     EXPECT_EQ(PlanKey(key, terms), Deed::kFetch);
     key.at_edge.digest = base::DigestOfValue("unsent");
-    EXPECT_EQ(PlanKey(key, terms), Deed::kNothing);
+    EXPECT_EQ(PlanKey(key, terms), keeps ? Deed::kSkipUnsent : Deed::kNothing);
   }
 }
 

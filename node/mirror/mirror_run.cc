@@ -259,8 +259,10 @@ void MirrorRun::EndMerge() {
 
 void MirrorRun::GiveUpResume(const absl::Status& why) {
   state_.resume.reset();
+  // The generation tells this failure from an earlier one with the same cause.
   state_.resume_error =
-      absl::AbortedError(absl::StrCat("the resume has failed, as ", why.message()));
+      absl::AbortedError(absl::StrCat("the resume has failed at generation ",
+                                      fence_.anchor().generation.count, ", as ", why.message()));
   callbacks_.End(absl::OkStatus());
 }
 

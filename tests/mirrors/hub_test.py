@@ -96,6 +96,27 @@ class OrderTest(HubTestCase):
     self.assert_mirrored(self.edge, self.hub)
     self.assertEqual(values(self.hub, b"shop/"), {b"shop/total": b"2", b"shop/later": b"2"})
 
+  def test_the_longest_key_can_lose_a_conflict(self):
+    key = b"shop/".ljust(4096, b"k")
+    self.edge.put(key, b"first")
+    self.assert_mirrored(self.edge, self.hub)
+    self.hub.stop()
+    self.restore_edge()
+    self.edge.put(key, b"second")
+    self.hub.start()
+    self.wait_for_states("stopped")
+    self.ctl(self.hub, "mirror", "resume", "--all", "--prefer=edge")
+    self.assert_mirrored(self.edge, self.hub)
+    self.assertEqual(self.hub.get(key).value, b"second")
+    self.assertEqual(list(values(self.hub, b"mirror:shop/,replaced:").values()), [b"first"])
+
+  def test_a_resume_that_fails_again_says_so_again(self):
+    self.hub.put(b"shop/large", noise(2 << 20))
+    self.restore_edge()
+    self.wait_for_states("stopped")
+    for _ in range(2):
+      self.assertIn("shop/large", self.ctl(self.hub, "mirror", "resume", "--all", code=1).error)
+
   def test_a_revert_leaves_an_upload_alone_unless_it_names_it(self):
     saved = self.ctl(self.hub, "snapshot", "fetch", self.path("backup"), "-o", "json").json["path"]
     self.edge.delete(b"shop/day")
@@ -247,6 +268,34 @@ class TermsTest(HubTestCase):
     self.assertEqual(values(self.hub, b"shop/"), {b"shop/stored": b"1"})
     self.ctl(self.hub, "snapshot", "revert", saved, "--yes", f"--undo-file={self.path('undo')}")
     self.assertEqual(values(self.hub, b"shop/"), history)
+
+  def test_a_history_does_not_agree_while_an_unsent_value_is_damaged(self):
+    self.ctl(self.hub, "mirror", "add", "--upload=shop/", "--keep")
+    edge = self.start_edge(HEARTBEAT, "--value-cache=0")
+    self.ctl(edge, "wait", "--mirrored")
+    self.hub.stop()
+    put_all(edge, {b"shop/sale": noise(300), b"shop/other": noise(20_000)})
+    harness.damage(edge, noise(300))
+    cluster.wait_for_outcome("RECORD_DAMAGED", edge.get, b"shop/sale")
+    self.hub.start()
+    wait_for_problem(edge, b"shop/", '"shop/sale": it is damaged here')
+    gate = harness.slipctl("wait", "--mirrored", "--timeout=1s", endpoint=edge.endpoint)
+    self.assertEqual(gate.code, 124)
+    edge.put(b"shop/sale", b"again")
+    self.ctl(edge, "wait", "--mirrored")
+    self.assertEqual(self.hub.get(b"shop/sale").value, b"again")
+
+  def test_a_conflict_in_a_history_counts_once(self):
+    self.ctl(self.hub, "mirror", "add", "--upload=shop/", "--keep")
+    edge = self.start_edge(HEARTBEAT)
+    edge.put(b"shop/1", b"first")
+    self.ctl(edge, "wait", "--mirrored")
+    edge.stop()
+    shutil.rmtree(edge.directory)
+    put_all(edge.start(), {b"shop/1": b"second", **{b"shop/n%d" % n: b"" for n in range(3000)}})
+    self.wait_for_states("stopped")
+    self.assertIn('for 1 key: "shop/1"\n',
+                  self.ctl(self.hub, "mirror", "resume", "--all", code=2).error)
 
   def test_members_without_the_hub_keep_expired_values_until_those_are_uploaded(self):
     self.ctl(self.hub, "mirror", "add", "--upload=shop/", "--keep")

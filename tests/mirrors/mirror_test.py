@@ -86,6 +86,14 @@ class CopyTest(TestCase):
     self.assert_mirrored(first, self.hub)
     self.assertEqual(values(self.hub, b"shop/"), {b"shop/a": b"2"})
 
+    # The others know only by the pairing that the upload is being fetched.
+    first.stop()
+    plain = self.start("edge", listen=peers[0], peers=",".join(peers))  # It may write that key.
+    pairing = last.get(b"mirrored:shop/", level=kv.LEVEL_QUORUM).value
+    for stage, outcome in ((b"filling", "MIRROR_INCOMPLETE"), (b"fetched", "KEY_NOT_FOUND")):
+      plain.put(b"mirrored:shop/", pairing.replace(b"copying", stage))
+      cluster.wait_for_outcome(outcome, last.get, b"shop/b")
+
   def test_a_value_that_is_too_large_holds_up_no_other(self):
     self.hub.put(b"config/3", noise(3_500_000))
     put_all(self.hub, {b"config/%d0" % number: b"" for number in range(9)})
@@ -269,7 +277,7 @@ class GuardTest(TestCase):
     anchors = values(self.hub, b"mirror:")
     self.ctl(self.hub, "snapshot", "revert", self.snapshot(), "--yes",
              "--undo-file", self.path("undo"))
-    self.assertEqual([values(self.hub, b"mirror:"), values(self.hub, b"shop/")], [anchors, {}])
+    self.assertEqual([values(self.hub, b"mirror:"), values(self.hub, b"config/")], [anchors, {}])
 
   def test_an_operator_can_keep_the_edge_instead(self):
     self.wipe_edge()

@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "gossip/marks/level.h"
 #include "node/replica/replica.h"
 #include "node/service/caught_up.h"
 #include "node/store/replica_scan.h"
@@ -34,6 +36,7 @@ RangeDelete::RangeDelete(Consistency* consistency, storage::ListRange range)
 void RangeDelete::WhenReady(Then then) {
   // Deletes are the way out of a full disk, so they must not wait for room.
   const bool is_full = service_.replica->store().disk().state() == gossip::DiskState::kFull;
+  may_miss_keys_ = is_full && consistency_.level() != gossip::Level::kOne;
   is_full ? consistency_.WhenMet(std::move(then)) : WhenCaughtUp(consistency_, std::move(then));
 }
 
@@ -54,6 +57,12 @@ absl::StatusOr<CallStep> RangeDelete::Next(size_t visited_max) {
                         service_.Write(&consistency_.client(), deletes, storage::Atomicity::kEach));
   consistency_.NoteWritten(written.versions, written.bytes);
   deleted_count_ += deletes.size();
+  if (page.is_last && may_miss_keys_ && shortfall_ != Shortfall::kNone) {
+    return base::WithReason(
+        absl::DeadlineExceededError("keys may be left that this node's full disk had no room for; "
+                                    "repeat this at another member, or when it has caught up"),
+        gossip::kReasonOutcomeUnknown);
+  }
   // The range may be empty by deletes whose outcome was unknown. Had this call deleted a key, the
   // marks that cover it would cover this node's earlier deletes too.
   if (page.is_last && deleted_count_ == 0) consistency_.AdoptAllRead();

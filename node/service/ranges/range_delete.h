@@ -30,7 +30,8 @@ class RangeDelete {
   void WhenReady(Then then);
 
   // Deletes the next keys, and looks at some `visited_max` entries at most. Waits for the disk.
-  // Errors as Replica::CheckLevel and Write.
+  // DEADLINE_EXCEEDED (OUTCOME_UNKNOWN) at the end, above ONE, if a full disk has kept keys from
+  // the node. Others as Replica::CheckLevel and Write.
   absl::StatusOr<CallStep> Next(size_t visited_max);
 
   uint64_t deleted_count() const { return deleted_count_; }
@@ -55,6 +56,7 @@ class RangeDelete {
   ScanCursor scan_;
   absl::optional<RangeDamage> damage_;  // Set once the list has ended.
   uint64_t deleted_count_ = 0;
+  bool may_miss_keys_ = false;  // Its level needs a catch-up, for which there was no room.
   Shortfall shortfall_ = Shortfall::kNone;
 };
 

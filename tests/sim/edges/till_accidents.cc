@@ -96,11 +96,7 @@ class TillAccident {
     if (blow_ == Blow::kNewDiskOffline || (blow_ != Blow::kNewDisk && rng_.OneIn(2)))
       parts_.way.cut_off.insert(kUploader);
     if (blow_ == Blow::kHubDelete) {
-      edge_.Crash(Death::kStop);
-      for (const auto& [key, content] : sold)
-        shop_.Write(hub_, {.kind = storage::Mutation::Kind::kDelete, .key = key, .value = {}});
-      shop_.RunFor(kAmpleTime / 3);
-      edge_.Start();
+      DeleteAtHub(sold);
     } else if (blow_ == Blow::kLostRecord || blow_ == Blow::kLostRecordAndOldHub) {
       LoseRecord(sold);
     } else {
@@ -108,8 +104,44 @@ class TillAccident {
       shop_.StartFrom(edge_, std::move(copy_));
     }
     shop_.RunFor(kAmpleTime);
+    if (blow_ == Blow::kLostRecord) CheckHubHas(sold);
     // The till then counts from 1 again after the resume.
     if (blow_ == Blow::kNewDisk && parts_.setting.keeps && rng_.OneIn(2)) shop_.Settle();
+  }
+
+  // The edge is off meanwhile, or has only lost its link and remembers its last check.
+  void DeleteAtHub(const Content& sold) {
+    const bool stays_up = rng_.OneIn(2);
+    if (stays_up) {
+      LoseLink();
+      RegainLink();
+      LoseLink();
+    } else {
+      edge_.Crash(Death::kStop);
+    }
+    for (const auto& [key, content] : sold)
+      shop_.Write(hub_, {.kind = storage::Mutation::Kind::kDelete, .key = key, .value = {}});
+    shop_.RunFor(kAmpleTime / 3);
+    if (!stays_up) return edge_.Start();
+    RegainLink();
+    CheckHubHas(sold);
+  }
+
+  void LoseLink() {
+    parts_.way.cut_off.insert(kUploader);
+    shop_.RunFor(kAmpleTime);
+  }
+
+  void RegainLink() {
+    parts_.way.cut_off.clear();
+    shop_.Settle();
+  }
+
+  void CheckHubHas(const Content& sold) const {
+    const Content at_hub = Sold(hub_);
+    for (const auto& [key, content] : sold) {
+      if (!at_hub.contains(key) || at_hub.at(key) != content) Check("the hub has lost " + key);
+    }
   }
 
   void LoseRecord(const Content& sold) {
