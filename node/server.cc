@@ -304,6 +304,8 @@ void Server::FollowConditions() {
   const bool is_ready = conditions_->Look().is_ready();
   if (std::exchange(is_ready_, is_ready) != is_ready)
     grpc_server_->GetHealthCheckService()->SetServingStatus(is_ready);
+  // The replica sees no call that the gate refuses, be it direct or by a back channel.
+  if (peer_gate_.TakeRefusal()) replica_->store().disk().NoteCall();
   const gossip::DiskState disk = replica_->store().disk().state();
   if (std::exchange(disk_, disk) == disk) return;
   const bool hangs = disk == gossip::DiskState::kHanging;

@@ -128,8 +128,6 @@ class PeerService final : public PushMethods {
   template <typename Response, typename RequestMessage, typename ResponseMessage>
   grpc::ServerUnaryReactor* Answer(grpc::CallbackServerContext* context, Method method,
                                    const RequestMessage* message, ResponseMessage* response) {
-    // Here too, as all workers may be waiting for a disk that hangs.
-    serving_.replica->store().disk().NoteCall();
     const size_t message_bytes = message->ByteSizeLong();
     return StartSlowCall(
         serving_, context, method,

@@ -92,11 +92,13 @@ std::vector<gossip::Condition> OwnConditions(ReplicaStore& store, const ClusterV
 }
 
 gossip::Duties ReliefOf(ReplicaStore& store, const ClusterView& view) {
-  // A node whose disk hangs asks its peers nothing, so its view gets old. Sound peers go on
-  // calling.
-  const bool is_left_alone =
-      store.disk().hangs() && store.disk().silence() > 2 * view.gossip_cycle + kCallDelayMax;
-  return is_left_alone ? gossip::Duties() : view.relieved;
+  if (!store.disk().hangs()) return view.relieved;
+  // Its protocol may wait for the disk, and the view then stays as it happened to be. Sound peers
+  // go on calling.
+  const absl::Duration age_max = 2 * view.gossip_cycle + kCallDelayMax;
+  if (store.disk().silence() > age_max) return {};
+  if (store.disk().view_age() <= age_max) return view.relieved;
+  return {gossip::Duty::kRead, gossip::Duty::kTakePinnedClients};
 }
 
 gossip::Condition CertificateEnd(absl::Time end, absl::Time now) {

@@ -221,6 +221,7 @@ void ReplicaProtocol::Review(absl::Time now) {
 
 void ReplicaProtocol::Publish(absl::Time now) {
   const gossip::PeerMarks& peer_marks = state_.peer_marks;
+  state_.store.disk().NoteView();
   ReviewClock(now);
   const gossip::Duties relieved = gossip::FindRelief(peer_marks);
   state_.own.cannot_lead =

@@ -19,6 +19,7 @@ gossip::DiskState DiskWatch::Look(Space space) {
   absl::MutexLock lock(&mutex_);
   now_ += kPeriod;
   ++silent_look_count_;
+  ++viewless_look_count_;
   const absl::Duration age = begins_.empty() ? absl::ZeroDuration() : now_ - begins_.front();
   if (age > kSlowTime) {
     slow_sum_ += std::min(age, now_ - slow_at_);

@@ -46,6 +46,9 @@ class DiskWatch {
   // Notes a call of a peer, and returns for how long there has been none.
   void NoteCall() { silent_look_count_.store(0, std::memory_order_relaxed); }
   absl::Duration silence() const { return silent_look_count_.load() * kPeriod; }
+  // The same for the views that the protocol publishes, whose thread may wait for the disk.
+  void NoteView() { viewless_look_count_.store(0, std::memory_order_relaxed); }
+  absl::Duration view_age() const { return viewless_look_count_.load() * kPeriod; }
 
   // What the background work has last found wrong with the machine, and its last error of the
   // device; OK once that work succeeds again.
@@ -73,6 +76,7 @@ class DiskWatch {
 
   std::atomic<uint64_t> reserved_bytes_ = 0;
   std::atomic<int64_t> silent_look_count_ = 0;
+  std::atomic<int64_t> viewless_look_count_ = 0;
   mutable absl::Mutex mutex_;
   gossip::Troubles troubles_ ABSL_GUARDED_BY(mutex_);
   absl::Status error_ ABSL_GUARDED_BY(mutex_);

@@ -88,7 +88,10 @@ void CallGate::Leave() {
 
 absl::StatusOr<CallGate::Ticket> CallGate::Enter() {
   if (draining()) return DrainingError();
-  if (disk_hangs_.load()) return gossip::DiskHangsError();
+  if (disk_hangs_.load()) {
+    has_refused_.store(true);
+    return gossip::DiskHangsError();
+  }
   const size_t calls_max = calls_max_.load(std::memory_order_relaxed);
   const size_t before = calls_.fetch_add(1, std::memory_order_relaxed);
   if (before >= calls_max) {

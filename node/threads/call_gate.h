@@ -64,6 +64,8 @@ class CallGate {
 
   // While this is set, Enter returns UNAVAILABLE (DISK_HANGS).
   void set_disk_hangs(bool disk_hangs) { disk_hangs_.store(disk_hangs); }
+  // Returns whether it has refused a call for that reason since it was last asked.
+  bool TakeRefusal() { return has_refused_.exchange(false); }
 
   // From now on nobody enters.
   void StartDraining() { draining_.store(true); }
@@ -91,6 +93,7 @@ class CallGate {
   std::atomic<size_t> bytes_ = 0;
   std::atomic<bool> draining_ = false;
   std::atomic<bool> disk_hangs_ = false;
+  std::atomic<bool> has_refused_ = false;
   std::atomic<bool> stopped_ = false;  // AwaitIdle and Linger wait no longer.
   absl::Mutex idle_mutex_;             // Guards nothing: they look and sleep under it.
   SteadyCondition idle_;

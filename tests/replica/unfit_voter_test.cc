@@ -129,6 +129,17 @@ TEST_F(UnfitVoterTest, AHangingDiskLeavesReadsToOthersOnlyWhileTheyCall) {
               HasReason(gossip::kReasonLevelUnreachable));
 }
 
+TEST_F(UnfitVoterTest, AHangingDiskLeavesReadsToPeersThatCallWhateverItsLastViewSays) {
+  cluster_.Isolate(leader_, true);
+  Rest();
+  const DiskWatch::Operation sync(&WatchOf(leader_));
+  for (absl::Duration time; time < absl::Seconds(10); time += DiskWatch::kPeriod)
+    WatchOf(leader_).Look(DiskWatch::Space::kEnough);
+  WatchOf(leader_).NoteCall();
+  EXPECT_THAT(cluster_.at(leader_).CheckDuty(gossip::Duty::kRead),
+              HasReason(gossip::kReasonLevelUnreachable));
+}
+
 TEST_F(UnfitVoterTest, ASerialWriteIsMadeNowhereOnceItsClientHasGone) {
   struct Gone : storage::Caller {
     bool is_gone() const override { return true; }

@@ -26,7 +26,8 @@ _STRUCK_SECONDS = 5
 _SILENT_COMMAND_SECONDS = 2
 # What a disk may hold beside the promised values: open and prepared segments, and the tables.
 _SPARE_BYTES = 4 * SEGMENT_BYTES
-# A node counts the keys that wait for collection only roughly.
+# A node counts the keys that wait for collection only roughly. It evicts them once they are an
+# eighth of its entries.
 _GONE_KEYS_MAX = 100
 
 # It gets the seconds that it may wait, and fails by an assertion.
@@ -269,7 +270,9 @@ class Judge:
                              if (words := self._excess_at(machine))], seconds)
 
   def _excess_at(self, machine: Machine) -> str:
-    if (count := machine.report().collection.waiting_key_count) > _GONE_KEYS_MAX:
+    report = machine.report()
+    if (count := report.collection.waiting_key_count) > max(_GONE_KEYS_MAX,
+                                                            report.hot_key_count // 8):
       return f"{machine} remembers {count} keys that are gone"
     live_bytes = sum(map(self._promises.live_bytes, self._workload.prefixes_at(machine)))
     usage = machine.disk.usage()

@@ -85,6 +85,9 @@ def passing_read_errors(site: Site, workload: Workload) -> Iterator[Strike]:
                over=[sound_keys_return, an_export_is_complete])
   for machine in site.struck:
     machine.disk.set_striped(False)
+    # A node that cannot read its Sorted Log leaves, and its service manager starts it again.
+    if not machine.is_running and "the next start builds it from the log" in machine.log():
+      machine.boot()
 
 
 @contextlib.contextmanager
