@@ -29,7 +29,7 @@
 #include "cli/transfer/pair.h"
 #include "cli/transfer/pair_writer.h"
 #include "node/backup/if_behind.h"
-#include "node/mirror/anchor.h"
+#include "node/mirror/state/anchor.h"
 #include "slipstream/v1/admin.pb.h"
 #include "slipstream/v1/kv.pb.h"
 

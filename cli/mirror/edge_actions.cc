@@ -14,7 +14,7 @@
 #include "cli/terminal/paint.h"
 #include "cli/terminal/table.h"
 #include "cli/terminal/text.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::cli {

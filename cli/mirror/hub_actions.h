@@ -10,7 +10,7 @@
 #include "absl/types/optional.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 
 namespace slipstream::cli {
 

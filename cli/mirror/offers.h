@@ -13,7 +13,7 @@
 #include "absl/types/optional.h"
 #include "cli/client/client.h"
 #include "cli/terminal/session.h"
-#include "node/mirror/anchor.h"
+#include "node/mirror/state/anchor.h"
 
 namespace slipstream::cli {
 

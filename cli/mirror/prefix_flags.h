@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/terminal/command_line.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 
 namespace slipstream::cli {
 

@@ -14,7 +14,7 @@
 #include "cli/report/fleet_report.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/text.h"
-#include "node/mirror/anchor.h"
+#include "node/mirror/state/anchor.h"
 
 namespace slipstream::cli {
 namespace {

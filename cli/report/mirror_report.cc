@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 
 namespace slipstream::cli {
 namespace {

@@ -17,8 +17,8 @@
 #include "cli/sessions/session_records.h"
 #include "cli/sessions/session_sorter.h"
 #include "cli/transfer/item_json.h"
-#include "node/mirror/anchor.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/anchor.h"
+#include "node/mirror/state/prefixes.h"
 
 namespace slipstream::cli {
 namespace {

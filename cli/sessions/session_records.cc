@@ -10,7 +10,7 @@
 #include "cli/offline/snapshot_keys.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/text.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 #include "node/redis/format/key_rules.h"
 
 namespace slipstream::cli {

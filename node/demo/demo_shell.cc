@@ -16,7 +16,7 @@
 #include "base/digest.h"
 #include "base/status_macros.h"
 #include "grpcpp/client_context.h"
-#include "node/mirror/anchor.h"
+#include "node/mirror/state/anchor.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
 #include "node/threads/real_clock.h"

@@ -5,7 +5,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 
 namespace slipstream::node {
 

@@ -11,7 +11,7 @@
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "google/protobuf/util/json_util.h"
-#include "node/mirror/anchor.h"
+#include "node/mirror/state/anchor.h"
 #include "node/tls/certificate.h"
 
 namespace slipstream::node {

@@ -7,7 +7,7 @@
 
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 
 namespace slipstream::node {
 

@@ -11,7 +11,7 @@
 #include "base/status_macros.h"
 #include "google/protobuf/util/json_util.h"
 #include "node/edge/mirror_status.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {

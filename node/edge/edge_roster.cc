@@ -8,7 +8,7 @@
 #include "base/status_macros.h"
 #include "node/edge/edge_records.h"
 #include "node/edge/edge_verdict.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 #include "node/service/ranges/digest_run.h"
 #include "node/threads/real_clock.h"
 

@@ -10,9 +10,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/optional.h"
-#include "node/mirror/anchor.h"
 #include "node/mirror/comparison.h"
 #include "node/mirror/mirror_state.h"
+#include "node/mirror/state/anchor.h"
 
 namespace slipstream::node {
 

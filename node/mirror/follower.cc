@@ -8,7 +8,7 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "gossip/marks/level.h"
-#include "node/mirror/run_state.h"
+#include "node/mirror/state/run_state.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {

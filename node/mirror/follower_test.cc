@@ -14,9 +14,9 @@
 #include "base/random.h"
 #include "base/version.h"
 #include "gtest/gtest.h"
-#include "node/mirror/anchor.h"
 #include "node/mirror/mirror.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/anchor.h"
+#include "node/mirror/state/prefixes.h"
 #include "node/mirror/testing/memory_side.h"
 
 namespace slipstream::node {

@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/strip.h"
-#include "node/mirror/anchor.h"
+#include "node/mirror/state/anchor.h"
 
 namespace slipstream::node {
 namespace {

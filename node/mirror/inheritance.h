@@ -5,7 +5,7 @@
 #include <functional>
 
 #include "node/mirror/comparison.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 
 namespace slipstream::node {
 

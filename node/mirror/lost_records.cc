@@ -11,7 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "base/status_macros.h"
-#include "node/mirror/anchor.h"
+#include "node/mirror/state/anchor.h"
 #include "node/store/ledger_keeper.h"
 
 namespace slipstream::node {

@@ -16,8 +16,8 @@
 #include "absl/types/optional.h"
 #include "base/check.h"
 #include "base/error_reason.h"
-#include "node/mirror/anchor.h"
-#include "node/mirror/run_state.h"
+#include "node/mirror/state/anchor.h"
+#include "node/mirror/state/run_state.h"
 #include "storage/entry.h"
 
 namespace slipstream::node {

@@ -13,7 +13,7 @@
 #include "node/mirror/download_follower.h"
 #include "node/mirror/inheritance.h"
 #include "node/mirror/notes.h"
-#include "node/mirror/run_state.h"
+#include "node/mirror/state/run_state.h"
 #include "node/mirror/upload_follower.h"
 
 namespace slipstream::node {

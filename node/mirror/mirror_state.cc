@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "node/mirror/run_state.h"
+#include "node/mirror/state/run_state.h"
 
 namespace slipstream::node {
 

@@ -17,14 +17,14 @@
 #include "base/random.h"
 #include "base/version.h"
 #include "gossip/clock_check.h"
-#include "node/mirror/anchor.h"
 #include "node/mirror/callbacks.h"
 #include "node/mirror/comparison.h"
 #include "node/mirror/dirty_set.h"
 #include "node/mirror/edge_side.h"
 #include "node/mirror/key_plan.h"
-#include "node/mirror/prefixes.h"
-#include "node/mirror/run_state.h"
+#include "node/mirror/state/anchor.h"
+#include "node/mirror/state/prefixes.h"
+#include "node/mirror/state/run_state.h"
 #include "node/read/gaps.h"
 
 namespace slipstream::node {

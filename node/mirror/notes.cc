@@ -14,7 +14,7 @@
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "base/key_id.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 
 namespace slipstream::node {
 namespace {

@@ -8,8 +8,8 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
-#include "node/mirror/anchor.h"
 #include "node/mirror/comparison.h"
+#include "node/mirror/state/anchor.h"
 
 namespace slipstream::node {
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "base/error_reason.h"
-#include "node/mirror/anchor.h"
+#include "node/mirror/state/anchor.h"
 #include "node/threads/disk_space.h"
 
 namespace slipstream::node {

@@ -7,7 +7,7 @@
 
 #include "absl/strings/string_view.h"
 #include "base/check.h"
-#include "node/mirror/anchor.h"
+#include "node/mirror/state/anchor.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   namespace node = slipstream::node;

@@ -123,11 +123,11 @@ class ClusterTest(TestCase):
 
   def test_no_method_reaches_a_foreign_key(self):
     allowed = [*reads_of(OWN), *reads_of(SHARED), *writes_of(OWN), ("Wait", {}), ("Status", {}),
-               ("CheckIn", {"name": "another"}),
                *reads_within({"prefix": b"config/"}),
                *reads_within({"from": b"shop/7/", "to": b"shop/70"}),
                ("DeleteRange", {"range": {"prefix": b"shop/7/b"}})]
     refused = [*writes_of(SHARED), ("DeleteRange", {"range": {"prefix": b"config/"}}),
+               ("CheckIn", {"name": "another"}),
                *reads_within({}), ("Scan", {"prefix": b"shop/7/"}), ("Prove", {"key": OWN})]
     for key in (*FOREIGN, b"absent"):
       refused += reads_of(key) + writes_of(key)

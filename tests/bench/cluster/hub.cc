@@ -8,7 +8,7 @@
 #include "absl/time/clock.h"
 #include "base/random.h"
 #include "base/status_macros.h"
-#include "node/mirror/anchor.h"
+#include "node/mirror/state/anchor.h"
 #include "tests/bench/child_process.h"
 #include "tests/bench/cluster/await.h"
 

@@ -6,7 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 
 namespace slipstream::sim {
 namespace {

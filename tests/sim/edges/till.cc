@@ -10,7 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/optional.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 #include "node/store/replica_list.h"
 #include "tests/sim/edges/edge_judge.h"
 

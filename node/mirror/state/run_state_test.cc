@@ -1,12 +1,12 @@
-#include "node/mirror/run_state.h"
+#include "node/mirror/state/run_state.h"
 
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/types/optional.h"
 #include "gtest/gtest.h"
-#include "node/mirror/anchor.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/anchor.h"
+#include "node/mirror/state/prefixes.h"
 
 namespace slipstream::node {
 namespace {

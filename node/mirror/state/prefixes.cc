@@ -1,4 +1,4 @@
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
 // What a mirror is doing, and which of its keys the edge may lack. Both change only by events, and
 // the report and the gaps follow from them. The states: docs/internals/mirrors.md.
 
-#ifndef SLIPSTREAM_NODE_MIRROR_RUN_STATE_H_
-#define SLIPSTREAM_NODE_MIRROR_RUN_STATE_H_
+#ifndef SLIPSTREAM_NODE_MIRROR_STATE_RUN_STATE_H_
+#define SLIPSTREAM_NODE_MIRROR_STATE_RUN_STATE_H_
 
 #include <cstdint>
 #include <variant>
@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/optional.h"
-#include "node/mirror/anchor.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/anchor.h"
+#include "node/mirror/state/prefixes.h"
 #include "storage/key_list.h"
 
 namespace slipstream::node {
@@ -92,4 +92,4 @@ absl::optional<std::vector<storage::ListRange>> GapsOf(const Coverage& coverage,
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_MIRROR_RUN_STATE_H_
+#endif  // SLIPSTREAM_NODE_MIRROR_STATE_RUN_STATE_H_

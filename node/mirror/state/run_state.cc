@@ -1,4 +1,4 @@
-#include "node/mirror/run_state.h"
+#include "node/mirror/state/run_state.h"
 
 #include <variant>
 #include <vector>

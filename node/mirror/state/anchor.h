@@ -1,14 +1,14 @@
 // The two values that tie a mirror's sides together: the anchor at the hub, and the pairing at the
 // edge. Format: docs/internals/mirrors.md.
-#ifndef SLIPSTREAM_NODE_MIRROR_ANCHOR_H_
-#define SLIPSTREAM_NODE_MIRROR_ANCHOR_H_
+#ifndef SLIPSTREAM_NODE_MIRROR_STATE_ANCHOR_H_
+#define SLIPSTREAM_NODE_MIRROR_STATE_ANCHOR_H_
 
 #include <cstdint>
 #include <string>
 
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
-#include "node/mirror/prefixes.h"
+#include "node/mirror/state/prefixes.h"
 
 namespace slipstream::node {
 
@@ -83,4 +83,4 @@ bool IsKeptByMirrors(absl::string_view key, absl::string_view value);
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_MIRROR_ANCHOR_H_
+#endif  // SLIPSTREAM_NODE_MIRROR_STATE_ANCHOR_H_

@@ -1,4 +1,4 @@
-#include "node/mirror/anchor.h"
+#include "node/mirror/state/anchor.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,6 +1,6 @@
 // The prefixes that an edge mirrors, and the names of the keys that mirrors keep for themselves.
-#ifndef SLIPSTREAM_NODE_MIRROR_PREFIXES_H_
-#define SLIPSTREAM_NODE_MIRROR_PREFIXES_H_
+#ifndef SLIPSTREAM_NODE_MIRROR_STATE_PREFIXES_H_
+#define SLIPSTREAM_NODE_MIRROR_STATE_PREFIXES_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -82,4 +82,4 @@ std::vector<storage::ListRange> MirrorsOwnKeys(absl::Span<const MirroredPrefix> 
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_MIRROR_PREFIXES_H_
+#endif  // SLIPSTREAM_NODE_MIRROR_STATE_PREFIXES_H_
