@@ -57,7 +57,8 @@ class ClusterTest(TestCase):
     return result
 
   def test_an_unknown_outcome_is_settled_by_the_command_that_it_names(self):
-    for command in WRITES[2:]:
+    # The delete of a range first catches up, so a paused member gets it refused.
+    for command in (WRITES[2], *WRITES[4:]):
       settle = shlex.split(self.unknown_outcome(*command).error.split("`")[1])[1:]
       self.expect(TIMEOUT, self.nodes[0], *settle, "--timeout=1s")
       self.nodes[2].signal(signal.SIGCONT)
@@ -65,7 +66,12 @@ class ClusterTest(TestCase):
 
   def test_a_range_that_is_deleted_again_waits_for_the_first_deletes(self):
     command = WRITES[3]
-    self.unknown_outcome(*command)
+    self.await_votes(self.nodes[:1])
+    self.put(self.nodes[0], "a", "0", "--level=all")
+    self.nodes[2].signal(signal.SIGSTOP)
+    self.expect(UNREACHABLE, self.nodes[0], *command, "--level=all")
+    self.expect(OK, self.nodes[0], "get", "a")
+    self.expect(OK, self.nodes[0], *command, "--level=one")
     self.expect(UNKNOWN, self.nodes[0], *command, "--level=all")
     self.nodes[2].signal(signal.SIGCONT)
     self.await_votes(self.nodes[:1])
