@@ -53,7 +53,7 @@ absl::Status AwaitEmpty(Client& client) {
   if (IsRefusalOfConsistency(status))
     status = base::WithReason(status, gossip::kReasonOutcomeUnknown);
   return WithMessage(status, absl::StrCat("the range is empty on ", client.endpoint(), ", but ",
-                                          status.message()));
+                                          status.message(), "; the same command settles it"));
 }
 
 // The keys that a node has of some ranges.

@@ -551,13 +551,14 @@ absl::Status Client::DeleteRange(const v1::KeyRange& range,
   // Without a level, the caller says how far it came.
   const Effect effect =
       connection_->write_effect() == Effect::kWrite ? Effect::kNone : Effect::kWriteAtLevel;
-  return WithHowToSettle(connection_->ReadStream(
-      &v1::KvService::Stub::AsyncDeleteRange, connection_->consistency().Attach(request), effect,
-      connection_->Silence(connection_->timeout()),
-      [&](const v1::DeleteRangeResponse& response) -> absl::Status {
-        SLIP_RETURN_IF_ERROR(connection_->Keep(response.token()));
-        return take(response.deleted_count());
-      }));
+  // No version settles a range: its deletes may all last while keys are left.
+  return connection_->ReadStream(&v1::KvService::Stub::AsyncDeleteRange,
+                                 connection_->consistency().Attach(request), effect,
+                                 connection_->Silence(connection_->timeout()),
+                                 [&](const v1::DeleteRangeResponse& response) -> absl::Status {
+                                   SLIP_RETURN_IF_ERROR(connection_->Keep(response.token()));
+                                   return take(response.deleted_count());
+                                 });
 }
 
 absl::Status Client::Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next,

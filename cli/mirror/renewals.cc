@@ -61,14 +61,18 @@ Certificates ChooseRenewed(const Certificates& certificates,
   return chosen;
 }
 
-// Returns the edges of `edges` that were last seen with a key outside `renewed_key_ids`.
+// Returns the edges of `edges` that were last seen with a key outside `renewed_key_ids`, or with a
+// certificate that has ended, with which they cannot come for the new one.
 std::vector<std::string> FindMissed(const v1::ListEdgesResponse& fleet, const ByName& edges,
                                     const std::set<std::string>& renewed_key_ids) {
   std::vector<std::string> labels;
   for (int index = 0; index < fleet.edges_size(); ++index) {
     const v1::EdgeStatus& edge = fleet.edges(index);
     const std::string& key_id = edge.report().certificate_key_id();
-    if (edges.contains(edge.name()) && !key_id.empty() && !renewed_key_ids.contains(key_id))
+    if (!edges.contains(edge.name()) || key_id.empty()) continue;
+    const bool is_locked_out =
+        !edge.connected() && edge.certificate_expires_at_ms() < fleet.clock_ms();
+    if (is_locked_out || !renewed_key_ids.contains(key_id))
       labels.push_back(LabelOfEdge(fleet, index));
   }
   return labels;
@@ -132,7 +136,7 @@ absl::StatusOr<ExitCode> PublishRenewals(const AuthorityDirectory& authority,
   return absl::FailedPreconditionError(absl::StrCat(
       "the certificate in use is NOT renewed at ", ListEdgeLabels(missed),
       ", as it has ended, is revoked, or has other grants than the newest of that name\nhint: copy "
-      "the newest directory there before the old certificate ends"));
+      "the newest directory there"));
 }
 
 }  // namespace slipstream::cli

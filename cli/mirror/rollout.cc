@@ -56,6 +56,12 @@ class Rollout {
                                                  NameEdges(edges_.awaited),
                                                  " may still reconnect"));
     }
+    // Beside a confirmed edge they only are named, or any certificate could fail a rollout.
+    if (edges_.confirmed.empty() && !edges_.ungranted.empty()) {
+      return absl::FailedPreconditionError(
+          absl::StrCat(Quote(prefix_), " is confirmed nowhere, and its grant is missing at ",
+                       NameEdges(edges_.ungranted), "; slipctl mirror list says more"));
+    }
     if (edges_.stopped.empty()) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::StrCat(Quote(prefix_), " is stopped at ",
                                                       NameEdges(edges_.stopped),
@@ -83,11 +89,16 @@ class Rollout {
   void Sort(const v1::EdgeStatus& edge, const std::string& label) {
     if (!edge.has_report())
       return (edge.connected() ? edges_.unchecked : edges_.away).push_back(label);
+    const auto overlaps = [this](const std::string& prefix) {
+      return node::PrefixesOverlap(prefix, prefix_);
+    };
+    if (edge.connected() && std::ranges::any_of(edge.report().ungranted_prefixes(), overlaps))
+      edges_.ungranted.push_back(label);
     bool is_meant = false;
     bool agrees = true;
     bool is_stopped = false;
     for (const v1::MirrorStatus& mirror : edge.report().mirrors()) {
-      if (!node::PrefixesOverlap(mirror.prefix(), prefix_)) continue;
+      if (!overlaps(mirror.prefix())) continue;
       is_meant = true;
       if (mirror.uploads()) request_.set_roll_call(true);
       agrees = agrees && mirror.agreed_at_ms() >= since_ms_;
@@ -142,13 +153,17 @@ std::string RolloutText(const std::string& prefix, const RolloutEdges& edges) {
   std::string text = absl::StrCat(Quote(prefix), " is confirmed at ",
                                   FormatCount(edges.confirmed.size(), "edge", "edges"), "\n");
   if (!edges.away.empty()) text += Wrap("away: " + NameEdges(edges.away));
+  if (!edges.ungranted.empty()) text += Wrap("without the grant: " + NameEdges(edges.ungranted));
   if (!edges.unchecked.empty())
     text += Wrap("unchecked, as of version 0.4.0: " + NameEdges(edges.unchecked));
   return text;
 }
 
 Json RolloutJson(const RolloutEdges& edges) {
-  return {{"confirmed", edges.confirmed}, {"away", edges.away}, {"unchecked", edges.unchecked}};
+  Json json = {
+      {"confirmed", edges.confirmed}, {"away", edges.away}, {"unchecked", edges.unchecked}};
+  if (!edges.ungranted.empty()) json["ungranted"] = edges.ungranted;
+  return json;
 }
 
 }  // namespace slipstream::cli

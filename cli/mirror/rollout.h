@@ -16,7 +16,7 @@ namespace slipstream::cli {
 
 // By their labels.
 struct RolloutEdges {
-  std::vector<std::string> confirmed, behind, stopped, awaited, away, unchecked;
+  std::vector<std::string> confirmed, behind, stopped, awaited, away, unchecked, ungranted;
 };
 
 // Waits until the hub has seen each connected edge agree on `prefix` as it is now, and names the

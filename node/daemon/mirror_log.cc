@@ -64,8 +64,9 @@ void MirrorLog::LookAtCounts(const MirrorReport& report, absl::Duration now, Tol
   tell(LogLevel::kWarning, "mirror_expired",
        "has lost keys that expired before they reached the hub", report.expired_count,
        told.expired_count);
-  tell(LogLevel::kWarning, "mirror_fetched", "has fetched keys from the hub that this node lacked",
-       report.fetched_count, told.fetched_count);
+  tell(LogLevel::kWarning, "mirror_fetched",
+       "has fetched values from the hub that this node lacked", report.fetched_count,
+       told.fetched_count);
 }
 
 absl::optional<StateEvent> MirrorLog::LookAtPhase(const MirrorReport& report, absl::Duration now,

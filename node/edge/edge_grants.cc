@@ -26,7 +26,12 @@ absl::Status LimitToGrants(Role role, const Grants& grants, v1::CheckInRequest& 
     return !MayDo(role, access) || !grants.CheckKey(AnchorKeyOf(mirror.prefix()), access).ok() ||
            !grants.CheckRange(storage::RangeOfPrefix(mirror.prefix()), access).ok();
   };
-  auto& mirrors = *request.mutable_report()->mutable_mirrors();
+  v1::EdgeReport& report = *request.mutable_report();
+  report.clear_ungranted_prefixes();
+  auto& mirrors = *report.mutable_mirrors();
+  for (const v1::MirrorStatus& mirror : mirrors) {
+    if (is_foreign(mirror)) report.add_ungranted_prefixes(mirror.prefix());
+  }
   mirrors.erase(std::remove_if(mirrors.begin(), mirrors.end(), is_foreign), mirrors.end());
   return absl::OkStatus();
 }

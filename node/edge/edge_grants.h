@@ -9,8 +9,8 @@
 
 namespace slipstream::node {
 
-// Takes the mirrors out of `request` that the caller could not run. PERMISSION_DENIED
-// (ACCESS_DENIED) if it could run none at all. Thread-safe.
+// Takes the mirrors out of `request` that the caller could not run, and leaves only their
+// prefixes. PERMISSION_DENIED (ACCESS_DENIED) if it could run none at all. Thread-safe.
 absl::Status LimitToGrants(Role role, const Grants& grants, v1::CheckInRequest& request);
 
 }  // namespace slipstream::node

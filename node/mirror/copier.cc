@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/key_id.h"
+#include "storage/entry.h"
 #include "storage/frame_size.h"
 #include "storage/options.h"
 
@@ -146,6 +147,7 @@ void Copier::ReadNotesThen(Executor::Task then) {
       key.is_edge_noted = key.at_edge.state == KeyRecord::State::kStored &&
                           notes_.FingerprintOf(key.at_edge.content) == noted;
       key.is_fetched = notes[index].is_fetched;
+      key.former = notes[index].former;
     }
     then();
   });
@@ -243,6 +245,7 @@ void Copier::Prepare(Deed deed, size_t index, absl::Time now) {
       return PrepareFetch(index);
     case Deed::kNote:
       return PrepareNote(index, /*is_fetched=*/false);
+    case Deed::kRefresh:
     case Deed::kReplace:
     case Deed::kYield:
     case Deed::kOverrule:
@@ -264,14 +267,18 @@ void Copier::PrepareMerge(Deed deed, size_t index, absl::Time now) {
   work_->at_edge.conditions.push_back({name, LiveContent(key.at_edge, state_.host.Now())});
   if (deed == Deed::kDrop) {
     PrepareCopy(index, CopyOfHubValue(key.at_hub.value_or(own), now), now);
-    return work_->at_edge.writes.push_back({name, absl::nullopt});
+    if (key.former.has_value() && key.at_hub.has_value()) SetAsideAtHub(index, *key.at_hub, now);
+    if (key.former.has_value() && storage::IsExpired(key.former->expires_at_ms, now))
+      key.former.reset();
+    return work_->at_edge.writes.push_back({name, std::move(key.former)});
   }
   if (is_stored) PrepareCopy(index, own, now);
   if (is_stored && deed == Deed::kYield)
     SetAsideAtHub(index, {own.value, state_.keeps ? 0 : own.expires_at_ms}, now);
   if (key.at_hub.has_value()) {
     ++work_->tally.fetched;
-    PrepareNote(index, /*is_fetched=*/false);
+    const bool is_refresh = deed == Deed::kRefresh;
+    PrepareNote(index, is_refresh, is_refresh ? LiveContent(key.at_edge, now) : absl::nullopt);
     if (state_.keeps) key.at_hub->expires_at_ms = own.expires_at_ms;
   }
   work_->at_edge.writes.push_back({name, std::move(key.at_hub)});
@@ -288,9 +295,9 @@ void Copier::PrepareFetch(size_t index) {
 }
 
 // The note is of the hub's value.
-void Copier::PrepareNote(size_t index, bool is_fetched) {
-  work_->at_edge.writes.push_back(notes_.WriteOf(
-      dirty_.batch()[index].key, {is_fetched, notes_.FingerprintOf(*work_->keys[index].at_hub)}));
+void Copier::PrepareNote(size_t index, bool is_fetched, MaybeContent former) {
+  const Note note{is_fetched, notes_.FingerprintOf(*work_->keys[index].at_hub), std::move(former)};
+  work_->at_edge.writes.push_back(notes_.WriteOf(dirty_.batch()[index].key, note));
 }
 
 void Copier::SetAsideAtHub(size_t index, KeyContent content, absl::Time now) {

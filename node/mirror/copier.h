@@ -88,7 +88,7 @@ class Copier {
   void PrepareFetch(size_t index);
   // Returns false if the hub has no room.
   bool PrepareAtHub(size_t index, MaybeContent wanted);
-  void PrepareNote(size_t index, bool is_fetched);
+  void PrepareNote(size_t index, bool is_fetched, MaybeContent former = absl::nullopt);
   void SetAsideAtHub(size_t index, KeyContent content, absl::Time now);
   void PrepareCopy(size_t index, KeyContent content, absl::Time now);
   void WriteEdge(Executor::Task then);

@@ -68,9 +68,11 @@ bool Lacks(const KeyRecord& record, absl::Time now) {
 
 Deed PlanFetch(const KeySides& key, const PlanTerms& terms) {
   if (!Lacks(key.at_edge, terms.now)) {
-    const bool is_shared =
-        key.at_hub.has_value() && key.at_hub == LiveContent(key.at_edge, terms.now);
-    return is_shared && !key.is_hub_noted ? Deed::kNote : Deed::kNothing;
+    if (!key.at_hub.has_value()) return Deed::kNothing;
+    if (key.at_hub == LiveContent(key.at_edge, terms.now))
+      return key.is_hub_noted ? Deed::kNothing : Deed::kNote;
+    // The hub has had a clean record, so a client must not go on from that.
+    return key.at_edge.hlc <= terms.copied ? Deed::kRefresh : Deed::kNothing;
   }
   if (key.is_damaged_at_hub) return Deed::kSkipDamaged;
   return key.at_hub.has_value() && !HasOtherDamagedValue(key) ? Deed::kFetch : Deed::kNothing;
@@ -88,10 +90,17 @@ Deed Overrule(const KeySides& key, const PlanTerms& terms) {
   return IsOfEarlierDisk(key, terms) ? Deed::kNothing : Deed::kOverrule;
 }
 
+// The edge has held the hub's value, so its own record wins. But a value that was fetched into a
+// disk with keys of its own may have been put over unseen, as by a till that counts too low.
+Deed Succeed(const KeySides& key) {
+  return key.is_fetched && key.at_edge.state == State::kStored ? Deed::kOverrule : Deed::kNothing;
+}
+
 Deed PlanEdgeOnly(const KeySides& key, const PlanTerms& terms) {
   if (key.is_edge_noted && key.is_fetched) return Deed::kDrop;
   if (!key.at_hub.has_value() || Lacks(key.at_edge, terms.now)) return Deed::kNothing;
-  return AreEqual(key, terms) || key.is_hub_noted ? Deed::kNothing : Overrule(key, terms);
+  if (AreEqual(key, terms)) return Deed::kNothing;
+  return key.is_hub_noted ? Succeed(key) : Overrule(key, terms);
 }
 
 Deed PlanMerge(const KeySides& key, const PlanTerms& terms) {
@@ -106,7 +115,7 @@ Deed PlanMerge(const KeySides& key, const PlanTerms& terms) {
     return terms.asks_first ? Deed::kCountDoomed : Deed::kReplace;
   }
   if (is_clean) return Deed::kReplace;
-  if (key.is_hub_noted) return Deed::kNothing;
+  if (key.is_hub_noted) return Succeed(key);
   if (terms.side == ResumeSide::kNone) return Deed::kCountConflict;
   return terms.side == ResumeSide::kHub ? Deed::kYield : Overrule(key, terms);
 }

@@ -12,7 +12,7 @@ namespace slipstream::node {
 enum class Way {
   kDown,
   kUp,
-  kFetch,  // Down, for an upload that is stopped. It replaces nothing.
+  kFetch,  // Down, for an upload that is stopped. It deletes nothing.
   kMerge,  // For the resume of an upload.
   kCount,  // It writes nothing, and counts the keys that a download would delete.
 };
@@ -40,7 +40,8 @@ struct KeySides {
   // Of a stopped upload: which of the two values the key's note names.
   bool is_hub_noted = false;
   bool is_edge_noted = false;
-  bool is_fetched = false;  // As in that note.
+  bool is_fetched = false;  // These two are as in that note.
+  MaybeContent former = {};
 };
 
 enum class Deed {
@@ -52,11 +53,12 @@ enum class Deed {
   kPutAtEdge,
   kDeleteAtEdge,
   kFetch,     // Puts it at the edge, unless a client has written it meanwhile.
+  kRefresh,   // Likewise, over a clean record. The note and a copy keep the edge's value.
   kNote,      // Notes that both have the value.
   kReplace,   // Makes the edge equal to the hub, likewise, and keeps a copy of the edge's value.
   kYield,     // The same, but first sets the edge's value aside at the hub.
   kOverrule,  // The edge's record will be uploaded, so both set the hub's value aside.
-  kDrop,      // Deletes a fetched value at the edge, and keeps a copy of what the hub will lose.
+  kDrop,      // Takes a fetch back at the edge, and keeps a copy of what the hub will lose.
   kCountConflict,
   kCountDoomed,  // The edge would delete it.
   kSkipDamaged,  // The hub cannot give the value that the edge needs.

@@ -89,7 +89,7 @@ TEST(KeyPlanTest, FetchesADamagedValueOnlyIfTheHubHasTheSame) {
   }
 }
 
-TEST(KeyPlanTest, AStopFetchesOnlyWhatTheEdgeLacksAndNotesWhatBothHave) {
+TEST(KeyPlanTest, AStopFetchesWhatTheEdgeLacksAndNotesWhatBothHave) {
   const PlanTerms terms = TermsOf(Way::kFetch);
   EXPECT_EQ(PlanKey(Both(State::kUnknown), terms), Deed::kFetch);
   EXPECT_EQ(PlanKey(Both(State::kDeleted), terms), Deed::kNothing);
@@ -97,6 +97,26 @@ TEST(KeyPlanTest, AStopFetchesOnlyWhatTheEdgeLacksAndNotesWhatBothHave) {
   EXPECT_EQ(PlanKey(key, terms), Deed::kNothing);
   key.at_hub = key.at_edge.content;
   EXPECT_EQ(PlanKey(key, terms), Deed::kNote);
+}
+
+TEST(KeyPlanTest, AStopTakesTheValueOfTheHubOverACleanRecordButDeletesNothing) {
+  PlanTerms terms = TermsOf(Way::kFetch);
+  terms.copied = kWritten;
+  EXPECT_EQ(PlanKey(Both(State::kStored), terms), Deed::kRefresh);
+  EXPECT_EQ(PlanKey(Both(State::kDeleted), terms), Deed::kRefresh);
+  EXPECT_EQ(PlanKey({.at_edge = Both(State::kStored).at_edge}, terms), Deed::kNothing);
+}
+
+TEST(KeyPlanTest, AValueThatWasFetchedBesideOthersIsSetAsideBeforeAPutReplacesIt) {
+  PlanTerms terms = TermsOf(Way::kMerge);
+  for (const ResumeSide side : {ResumeSide::kNone, ResumeSide::kEdgeOnly}) {
+    terms.side = side;
+    KeySides key = Both(State::kStored);
+    key.is_hub_noted = key.is_fetched = true;
+    EXPECT_EQ(PlanKey(key, terms), Deed::kOverrule);
+    key.is_fetched = false;
+    EXPECT_EQ(PlanKey(key, terms), Deed::kNothing);
+  }
 }
 
 TEST(KeyPlanTest, TheEdgeWinsWhereItHasHeldTheValueOfTheHub) {

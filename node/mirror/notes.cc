@@ -8,7 +8,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/types/optional.h"
@@ -23,9 +25,13 @@ constexpr absl::string_view kFetchedNote = "n1 fetched ";
 constexpr absl::string_view kHeldNote = "n1 held ";
 
 Note ParseNote(absl::string_view text) {
-  if (absl::ConsumePrefix(&text, kFetchedNote)) return {true, std::string(text)};
   if (absl::ConsumePrefix(&text, kHeldNote)) return {false, std::string(text)};
-  return {};
+  if (!absl::ConsumePrefix(&text, kFetchedNote)) return {};
+  std::vector<std::string> words = absl::StrSplit(text, absl::MaxSplits(' ', 2));
+  Note note{true, std::move(words[0])};
+  if (uint64_t expires_at_ms = 0; words.size() == 3 && absl::SimpleAtoi(words[1], &expires_at_ms))
+    note.former = KeyContent{std::move(words[2]), expires_at_ms};
+  return note;
 }
 
 }  // namespace
@@ -47,8 +53,10 @@ std::string Notes::FingerprintOf(const KeyContent& content) const {
 }
 
 KeyAndContent Notes::WriteOf(absl::string_view key, const Note& note) const {
-  return {KeyOf(key),
-          KeyContent{absl::StrCat(note.is_fetched ? kFetchedNote : kHeldNote, note.fingerprint)}};
+  std::string text = absl::StrCat(note.is_fetched ? kFetchedNote : kHeldNote, note.fingerprint);
+  if (note.former.has_value())
+    absl::StrAppend(&text, " ", note.former->expires_at_ms, " ", note.former->value);
+  return {KeyOf(key), KeyContent{std::move(text)}};
 }
 
 void Notes::Read(absl::Span<const std::string> keys, const MirrorSides& sides,

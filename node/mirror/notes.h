@@ -25,6 +25,7 @@ struct Note {
   // had the value already.
   bool is_fetched = false;
   std::string fingerprint = {};  // Empty if there is no note.
+  MaybeContent former = {};      // The edge's own value, if the fetched one has replaced that.
 };
 
 // Names and reads the notes of one run. Thread-compatible.

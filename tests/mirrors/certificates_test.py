@@ -104,6 +104,16 @@ class CertificatesTest(edges.TestCase):
     self.cert("client", "shop", "--upload=shop/", f"--out={self.path('shop')}", "--replace")
     self.assertRegex(self.publish(code=1).error, "(?s)NOT renewed at .*shop.*copy the newest")
 
+  def test_a_renewal_names_the_edge_that_is_locked_out(self):
+    self.cert("client", "kiosk", *PREFIXES[:1], f"--out={self.path('kiosk')}", "--valid-for=10s")
+    kiosk = self.start_edge("kiosk", "kiosk", *PREFIXES[:1])
+    wait_until_none(lambda: "kiosk" not in self.listed())
+    kiosk.stop()
+    self.publish("kiosk")
+    end_ms = self.listed()["kiosk"]["certificate_expires_at_ms"]
+    wait_until_none(lambda: time.time() * 1000 <= end_ms)
+    self.assertRegex(self.publish("kiosk", code=1).error, "(?s)NOT renewed at .*kiosk")
+
   def test_a_certificate_reports_only_on_the_prefixes_of_its_grants(self):
     self.ctl(self.hub[0], "mirror", "add", "--download=public/")
     self.cert("client", "kiosk", "--download=public/", f"--out={self.path('kiosk')}")
@@ -112,7 +122,15 @@ class CertificatesTest(edges.TestCase):
     self.assertEqual([each["prefix"] for each in self.listed()["kiosk"]["mirrors"]], ["public/"])
     self.hub[0].put(b"config/a")
     gate = self.ctl(self.hub[0], "wait", "--mirrored", "--prefix=config/", "-o", "json")
-    self.assertEqual(gate.json["confirmed"], ["shop"])
+    self.assertEqual((gate.json["confirmed"], gate.json["ungranted"]), (["shop"], ["kiosk"]))
+
+  def test_a_rollout_fails_if_it_reaches_only_an_edge_without_the_grant(self):
+    self.ctl(self.hub[0], "mirror", "add", "--download=public/", "--download=news/")
+    self.cert("client", "kiosk", "--download=public/", f"--out={self.path('kiosk')}")
+    self.start_edge("kiosk", "kiosk", "--download=public/", "--download=news/")
+    wait_until_none(lambda: "kiosk" not in self.listed())
+    gate = self.ctl(self.hub[0], "wait", "--mirrored", "--prefix=news/", code=1)
+    self.assertRegex(gate.error, "(?s)grant is missing.*kiosk")
 
   def test_an_edge_cannot_lift_its_own_limit(self):
     done = harness.slipctl("put", "mirror:shop/,bytes-max", "0", f"--tls-dir={self.path('shop')}",

@@ -49,8 +49,7 @@ class OrderTest(HubTestCase):
     self.assert_mirrored(self.edge, self.hub)
 
   def test_an_old_disk_is_told_of_and_resumed_with_the_side_that_is_named(self):
-    self.restore_edge()
-    self.edge.put(b"shop/total", b"3")
+    self.restore_edge_and_put(b"shop/total", b"3")
     self.wait_for_states("stopped")
     self.assertRegex(self.ctl(self.hub, "status").text, r"mirror\s+resume\s+--edge\s+edge")
     wait_until_none(
@@ -71,9 +70,43 @@ class OrderTest(HubTestCase):
     shutil.move(self.path("copy"), self.edge.directory)
     self.edge.start()
 
-  def test_the_loser_of_a_conflict_is_named_and_stays_at_the_hub_until_it_is_deleted(self):
+  def restore_edge_and_put(self, key: bytes, value: bytes):
+    """The put comes before the edge has heard of the hub."""
+    self.hub.stop()
     self.restore_edge()
+    self.edge.put(key, value)
+    self.hub.start()
+
+  def test_a_stopped_edge_counts_on_from_the_hub_without_a_conflict(self):
+    self.restore_edge()
+    self.wait_for_states("stopped")
+    self.assertEqual(self.edge.get(b"shop/total").value, b"2")
     self.edge.put(b"shop/total", b"3")
+    self.ctl(self.hub, "mirror", "resume", "--all")
+    self.assert_mirrored(self.edge, self.hub)
+    self.assertEqual(self.hub.get(b"shop/total").value, b"3")
+
+  def test_keeping_the_edge_brings_back_the_values_that_its_stop_has_replaced(self):
+    self.restore_edge()
+    self.wait_for_states("stopped")
+    self.edge.stop()
+    wait_for_problem(self.edge.start(), b"shop/", "old copy")
+    self.ctl(self.edge, "mirror", "resume", "--keep-edge", "--yes")
+    self.assert_mirrored(self.edge, self.hub)
+    self.assertEqual(values(self.hub, b"shop/"), {b"shop/total": b"1", b"shop/day": b"1"})
+    self.assertEqual(list(values(self.hub, b"mirror:shop/,replaced:").values()), [b"2", b"2"])
+
+  def test_a_fetched_sale_that_the_till_puts_over_stays_readable_at_the_hub(self):
+    self.restore_edge()
+    self.wait_for_states("stopped")
+    self.edge.put(b"shop/later", b"another sale")
+    self.ctl(self.hub, "mirror", "resume", "--all")
+    self.assert_mirrored(self.edge, self.hub)
+    self.assertEqual(self.hub.get(b"shop/later").value, b"another sale")
+    self.assertEqual(list(values(self.hub, b"mirror:shop/,replaced:").values()), [b"2"])
+
+  def test_the_loser_of_a_conflict_is_named_and_stays_at_the_hub_until_it_is_deleted(self):
+    self.restore_edge_and_put(b"shop/total", b"3")
     self.wait_for_states("stopped")
     self.assertIn('"shop/total"', self.ctl(self.hub, "mirror", "resume", "--all", code=2).error)
     self.ctl(self.hub, "mirror", "resume", "--all", "--prefer=hub")
@@ -100,10 +133,7 @@ class OrderTest(HubTestCase):
     key = b"shop/".ljust(4096, b"k")
     self.edge.put(key, b"first")
     self.assert_mirrored(self.edge, self.hub)
-    self.hub.stop()
-    self.restore_edge()
-    self.edge.put(key, b"second")
-    self.hub.start()
+    self.restore_edge_and_put(key, b"second")
     self.wait_for_states("stopped")
     self.ctl(self.hub, "mirror", "resume", "--all", "--prefer=edge")
     self.assert_mirrored(self.edge, self.hub)

@@ -207,6 +207,18 @@ TEST(ReplicaClockTest, AWrongClockStaysWrongWhenItsWitnessesStop) {
   ExpectNoWrites(cluster, 0, "is 2h ahead");
 }
 
+absl::Status PutAtQuorum(ReplicaCluster& cluster, size_t node) {
+  const base::Version version = cluster.Put(node, "key", "after the pause").versions[0];
+  absl::optional<absl::Status> outcome;
+  cluster.at(node).Await({.token = {version},
+                          .level = gossip::Level::kQuorum,
+                          .timeout = absl::Seconds(5),
+                          .first_written = version.hlc,
+                          .done = [&](const absl::Status& status, auto) { outcome = status; }});
+  cluster.Run(absl::Seconds(2));
+  return outcome.value();
+}
+
 TEST(ReplicaClockTest, AQuorumWriteOfAPausedMachineHasAnUnknownOutcome) {
   ReplicaCluster cluster(3);
   cluster.Run(absl::Seconds(5));
@@ -214,15 +226,7 @@ TEST(ReplicaClockTest, AQuorumWriteOfAPausedMachineHasAnUnknownOutcome) {
   for (size_t other : {1, 2}) cluster.SetClock(other, absl::Minutes(10));
   cluster.Put(1, "key", "during the pause");
   cluster.Put(2, "key", "during the pause");
-  const base::Version version = cluster.Put(0, "key", "after the pause").versions[0];
-  absl::optional<absl::Status> outcome;
-  cluster.at(0).Await({.token = {version},
-                       .level = gossip::Level::kQuorum,
-                       .timeout = absl::Seconds(5),
-                       .first_written = version.hlc,
-                       .done = [&](const absl::Status& status, auto) { outcome = status; }});
-  cluster.Run(absl::Seconds(2));
-  EXPECT_THAT(outcome.value(),
+  EXPECT_THAT(PutAtQuorum(cluster, 0),
               StatusIs(absl::StatusCode::kDeadlineExceeded, HasSubstr("a clock is wrong")));
   ExpectNoWrites(cluster, 0, "behind");
 }
@@ -233,15 +237,7 @@ TEST(ReplicaClockTest, SoHasOneThatFollowsAPauseInWhichNobodyWrote) {
     ReplicaCluster cluster(count);
     cluster.Run(absl::Seconds(5));
     for (size_t other = 1; other < count; ++other) cluster.SetClock(other, absl::Minutes(10));
-    const base::Version version = cluster.Put(0, "key", "after the pause").versions[0];
-    absl::optional<absl::Status> outcome;
-    cluster.at(0).Await({.token = {version},
-                         .level = gossip::Level::kQuorum,
-                         .timeout = absl::Seconds(5),
-                         .first_written = version.hlc,
-                         .done = [&](const absl::Status& status, auto) { outcome = status; }});
-    cluster.Run(absl::Seconds(2));
-    EXPECT_THAT(outcome.value(),
+    EXPECT_THAT(PutAtQuorum(cluster, 0),
                 StatusIs(absl::StatusCode::kDeadlineExceeded, HasSubstr("a clock is wrong")));
     EXPECT_OK(Write(cluster, 1));
   }

@@ -72,7 +72,9 @@ class ClusterTest(TestCase):
     self.expect(UNREACHABLE, self.nodes[0], *command, "--level=all")
     self.expect(OK, self.nodes[0], "get", "a")
     self.expect(OK, self.nodes[0], *command, "--level=one")
-    self.expect(UNKNOWN, self.nodes[0], *command, "--level=all")
+    advice = self.expect(UNKNOWN, self.nodes[0], *command, "--level=all").error
+    self.assertRegex(advice, r"the\s+same\s+command")
+    self.assertNotIn("--version", advice)
     self.nodes[2].signal(signal.SIGCONT)
     self.await_votes(self.nodes[:1])
     self.expect(OK, self.nodes[0], *command, "--level=all", "--timeout=30s")

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "tests/sim/edges/content.h"
 #include "tests/sim/edges/till.h"
 
@@ -104,7 +105,9 @@ class TillAccident {
       shop_.StartFrom(edge_, std::move(copy_));
     }
     shop_.RunFor(kAmpleTime);
-    if (blow_ == Blow::kLostRecord) CheckHubHas(sold);
+    if (blow_ == Blow::kLostRecord) CheckHas(hub_, sold);
+    if (blow_ == Blow::kOldCopy && parts_.way.cut_off.empty() && !parts_.setting.keeps)
+      CheckHas(edge_, sold);
     // The till then counts from 1 again after the resume.
     if (blow_ == Blow::kNewDisk && parts_.setting.keeps && rng_.OneIn(2)) shop_.Settle();
   }
@@ -124,7 +127,7 @@ class TillAccident {
     shop_.RunFor(kAmpleTime / 3);
     if (!stays_up) return edge_.Start();
     RegainLink();
-    CheckHubHas(sold);
+    CheckHas(hub_, sold);
   }
 
   void LoseLink() {
@@ -137,10 +140,11 @@ class TillAccident {
     shop_.Settle();
   }
 
-  void CheckHubHas(const Content& sold) const {
-    const Content at_hub = Sold(hub_);
+  void CheckHas(NodeHost& node, const Content& sold) const {
+    const Content found = Sold(node);
     for (const auto& [key, content] : sold) {
-      if (!at_hub.contains(key) || at_hub.at(key) != content) Check("the hub has lost " + key);
+      if (!found.contains(key) || found.at(key) != content)
+        Check(absl::StrCat("node ", node.index(), " lacks the last value of ", key));
     }
   }
 

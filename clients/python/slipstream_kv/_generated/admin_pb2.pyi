@@ -204,7 +204,7 @@ class Conditions(_message.Message):
     def __init__(self, ready: bool = ..., items: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ...) -> None: ...
 
 class EdgeReport(_message.Message):
-    __slots__ = ["actor", "authority_key_ids", "certificate_expires_at_ms", "certificate_key_id", "clock_ms", "damaged_key_count", "disk_free_bytes", "disk_is_nearly_full", "interval_ms", "issuer_key_id", "mirrors", "node_certificate_expires_at_ms", "node_id", "program_version"]
+    __slots__ = ["actor", "authority_key_ids", "certificate_expires_at_ms", "certificate_key_id", "clock_ms", "damaged_key_count", "disk_free_bytes", "disk_is_nearly_full", "interval_ms", "issuer_key_id", "mirrors", "node_certificate_expires_at_ms", "node_id", "program_version", "ungranted_prefixes"]
     ACTOR_FIELD_NUMBER: _ClassVar[int]
     AUTHORITY_KEY_IDS_FIELD_NUMBER: _ClassVar[int]
     CERTIFICATE_EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
@@ -219,6 +219,7 @@ class EdgeReport(_message.Message):
     NODE_CERTIFICATE_EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
     NODE_ID_FIELD_NUMBER: _ClassVar[int]
     PROGRAM_VERSION_FIELD_NUMBER: _ClassVar[int]
+    UNGRANTED_PREFIXES_FIELD_NUMBER: _ClassVar[int]
     actor: int
     authority_key_ids: _containers.RepeatedScalarFieldContainer[str]
     certificate_expires_at_ms: int
@@ -233,7 +234,8 @@ class EdgeReport(_message.Message):
     node_certificate_expires_at_ms: int
     node_id: int
     program_version: str
-    def __init__(self, program_version: _Optional[str] = ..., node_id: _Optional[int] = ..., actor: _Optional[int] = ..., interval_ms: _Optional[int] = ..., mirrors: _Optional[_Iterable[_Union[MirrorStatus, _Mapping]]] = ..., disk_free_bytes: _Optional[int] = ..., disk_is_nearly_full: bool = ..., damaged_key_count: _Optional[int] = ..., clock_ms: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., certificate_key_id: _Optional[str] = ..., authority_key_ids: _Optional[_Iterable[str]] = ..., issuer_key_id: _Optional[str] = ..., node_certificate_expires_at_ms: _Optional[int] = ...) -> None: ...
+    ungranted_prefixes: _containers.RepeatedScalarFieldContainer[bytes]
+    def __init__(self, program_version: _Optional[str] = ..., node_id: _Optional[int] = ..., actor: _Optional[int] = ..., interval_ms: _Optional[int] = ..., mirrors: _Optional[_Iterable[_Union[MirrorStatus, _Mapping]]] = ..., disk_free_bytes: _Optional[int] = ..., disk_is_nearly_full: bool = ..., damaged_key_count: _Optional[int] = ..., clock_ms: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., certificate_key_id: _Optional[str] = ..., authority_key_ids: _Optional[_Iterable[str]] = ..., issuer_key_id: _Optional[str] = ..., node_certificate_expires_at_ms: _Optional[int] = ..., ungranted_prefixes: _Optional[_Iterable[bytes]] = ...) -> None: ...
 
 class EdgeStatus(_message.Message):
     __slots__ = ["agrees", "awaited", "certificate_expires_at_ms", "clock_error_ms", "connected", "name", "problem", "report", "seen_at_ms", "state"]
