@@ -13,6 +13,7 @@
 #include "base/status_macros.h"
 #include "cli/client/client.h"
 #include "cli/client/completeness.h"
+#include "cli/client/key_listing.h"
 #include "cli/client/outcome.h"
 #include "cli/mirror/mirror_warnings.h"
 #include "cli/range_flags.h"
@@ -138,6 +139,7 @@ absl::StatusOr<ExitCode> DeleteRange(const DeleteScope& scope, const Consistency
   }
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout, consistency));
+  SLIP_RETURN_IF_ERROR(PreferCurrentNode(*client, session.nodes));
   Completeness completeness;
   SLIP_ASSIGN_OR_RETURN(Counted counted, CountAll(ranges, *client, completeness, session));
   // Without a level, the node's own holds. The wait also brings the keys that the node lacks.

@@ -119,6 +119,7 @@ absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(
   // Shared, as a std::function must be copyable.
   SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout, consistency));
+  SLIP_RETURN_IF_ERROR(PreferCurrentNode(*client, session.nodes));
   SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse node_status,
                         MoveToNodeForBackup(*client, session, allow_behind_.value()));
   // Without a whole index, each part of a list in byte order is a search through all keys.

@@ -80,6 +80,7 @@ absl::StatusOr<ExitCode> ScanCommands::Scan(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout, consistency));
+  SLIP_RETURN_IF_ERROR(PreferCurrentNode(*client, session.nodes));
   Completeness completeness;
   SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(request, *client, completeness, print)
                                : ListKeys(request, *client, completeness, session.error, print));
@@ -101,6 +102,7 @@ absl::StatusOr<uint64_t> ScanCommands::CountOf(const v1::KeyRange& range, const 
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, ConnectTimeout(session), consistency));
+  SLIP_RETURN_IF_ERROR(PreferCurrentNode(*client, session.nodes));
   return CountKeys(range, session.timeout, *client, completeness);
 }
 

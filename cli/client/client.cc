@@ -364,8 +364,14 @@ Client::Client(std::unique_ptr<Connection> connection) : connection_(std::move(c
 Client::~Client() = default;
 
 absl::Status Client::StartOver() { return connection_->StartOver(); }
-
 absl::Status Client::MoveOn() { return connection_->MoveOn(); }
+
+absl::Status Client::CatchUp(absl::Duration timeout) {
+  v1::DigestsRequest request;
+  request.set_level(v1::LEVEL_QUORUM);
+  const CallOptions call{endpoint(), std::min(timeout, connection_->timeout())};
+  return Call(&v1::KvService::Stub::Digests, connection_->kv(), request, call).status();
+}
 
 absl::StatusOr<bool> Client::Renew() { return connection_->Renew(); }
 

@@ -69,6 +69,8 @@ class Client {
   // Connects to the next endpoint that can be reached; after the last, to the first. If the present
   // one is a name of several nodes, its next turn begins with another of them.
   absl::Status MoveOn();
+  // Has this node, and no other, get within `timeout` all that a majority has.
+  absl::Status CatchUp(absl::Duration timeout);
 
   // If the directory of certificates has changed since the connection was made, connects anew to
   // the same endpoint, and returns true. A call under way goes on. After an error the old

@@ -4,8 +4,27 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
+#include "cli/client/outcome.h"
 
 namespace slipstream::cli {
+namespace {
+
+// After so long, a node that is still catching up knows that, and says so.
+constexpr absl::Duration kCatchUpTime = absl::Seconds(2);
+
+}  // namespace
+
+absl::Status PreferCurrentNode(Client& client, const Nodes& nodes) {
+  if (client.level() != v1::LEVEL_UNSPECIFIED) return absl::OkStatus();
+  for (size_t left = nodes.endpoints.size(); left > 0; --left) {
+    const absl::Status status = client.CatchUp(kCatchUpTime);
+    // Any other error is of a node that cannot be asked, or the command meets it too.
+    const bool is_behind = IsRefusalOfConsistency(status) || IsTransient(status);
+    if (!is_behind || nodes.endpoints.size() == 1) break;
+    SLIP_RETURN_IF_ERROR(client.MoveOn());
+  }
+  return absl::OkStatus();
+}
 
 absl::Status ListKeys(const v1::ListRequest& request, Client& client, Completeness& completeness,
                       std::ostream& error, Client::TakeItems take) {

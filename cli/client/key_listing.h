@@ -15,6 +15,11 @@
 
 namespace slipstream::cli {
 
+// For a command that covers a range, and names no level. A node that has just woken, or is cut off,
+// cannot tell that it lacks keys. So this moves `client` to the first endpoint that soon has all
+// that a majority has. If none has, it comes back to the first. Errors as Client::MoveOn.
+absl::Status PreferCurrentNode(Client& client, const Nodes& nodes);
+
 // Hands what `request` asks for to `take`, in byte order. If all endpoints are of earlier versions,
 // that of SHA-256(key) has to do, which one line on `error` says.
 absl::Status ListKeys(const v1::ListRequest& request, Client& client, Completeness& completeness,

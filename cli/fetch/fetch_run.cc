@@ -16,6 +16,7 @@
 #include "base/status_macros.h"
 #include "cli/client/backup_node.h"
 #include "cli/client/client.h"
+#include "cli/client/key_listing.h"
 #include "cli/fetch/fetch_call.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/interrupt.h"
@@ -164,6 +165,7 @@ class FetchRun {
     const absl::Duration connect_timeout = ConnectTimeout(session_);
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                           Client::Connect(nodes_, connect_timeout));
+    SLIP_RETURN_IF_ERROR(PreferCurrentNode(*client, nodes_));
     SLIP_RETURN_IF_ERROR(ChooseNode(*client));
     absl::StatusOr<std::unique_ptr<FetchCall>> call;
     const auto ask = [&](node::IfBehind if_behind) -> absl::Status {

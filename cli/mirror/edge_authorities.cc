@@ -78,8 +78,8 @@ absl::Status CheckEdges(const std::map<std::string, bool>& edges,
   }
   if (!unready.unknown.empty()) {
     notes << "slipctl: warning: these edges are away or do not say whether they have " << lack
-          << ", and need their directory copied if not: " << absl::StrJoin(unready.unknown, ", ")
-          << "\n";
+          << ", and otherwise need a new directory from cert client --replace: "
+          << absl::StrJoin(unready.unknown, ", ") << "\n";
   }
   return absl::OkStatus();
 }

@@ -189,7 +189,7 @@ absl::Status LookAtStops(std::vector<Stop>& stops, Client& client) {
     stop.is_over = stop.has_failed || mirror.phase() == v1::MIRROR_PHASE_FOLLOWING;
     if (stop.is_over || stop.is_away || stop.has_question()) continue;
     status = absl::UnavailableError(
-        absl::StrCat(stop.InWords(), " has not caught up; its order stays",
+        absl::StrCat(stop.InWords(), " has not caught up; if it stays stopped, run this again",
                      mirror.problem().empty() ? "" : ". It says: ", Escape(mirror.problem())));
   }
   return status;

@@ -61,21 +61,13 @@ Certificates ChooseRenewed(const Certificates& certificates,
   return chosen;
 }
 
-// Returns the edges of `edges` that were last seen with a key outside `renewed_key_ids`, or with a
-// certificate that has ended, with which they cannot come for the new one.
-std::vector<std::string> FindMissed(const v1::ListEdgesResponse& fleet, const ByName& edges,
-                                    const std::set<std::string>& renewed_key_ids) {
-  std::vector<std::string> labels;
-  for (int index = 0; index < fleet.edges_size(); ++index) {
-    const v1::EdgeStatus& edge = fleet.edges(index);
-    const std::string& key_id = edge.report().certificate_key_id();
-    if (!edges.contains(edge.name()) || key_id.empty()) continue;
-    const bool is_locked_out =
-        !edge.connected() && edge.certificate_expires_at_ms() < fleet.clock_ms();
-    if (is_locked_out || !renewed_key_ids.contains(key_id))
-      labels.push_back(LabelOfEdge(fleet, index));
-  }
-  return labels;
+// Whether an edge cannot come for a renewal, by what it was last seen with.
+bool IsLockedOut(const v1::EdgeStatus& edge, const AuthorityDirectory& authority, uint64_t now_ms) {
+  if (edge.connected()) return false;
+  const std::string& issuer = edge.report().issuer_key_id();
+  const bool is_issuer_dropped = authority.stage() == AuthorityDirectory::Stage::kAlone &&
+                                 !issuer.empty() && issuer != authority.newest().key_id();
+  return is_issuer_dropped || edge.certificate_expires_at_ms() < now_ms;
 }
 
 absl::Status PublishAuthority(const AuthorityDirectory& authority, Client& hub, Session& session) {
@@ -131,12 +123,21 @@ absl::StatusOr<ExitCode> PublishRenewals(const AuthorityDirectory& authority,
       << (session.format == OutputFormat::kJson
               ? Line({{"published", all}})
               : "Each edge takes its own at its next check-in; one of version 0.4.0 cannot.\n");
-  const std::vector<std::string> missed = FindMissed(fleet, edges, renewed_key_ids);
+  std::vector<std::string> missed;
+  for (int index = 0; index < fleet.edges_size(); ++index) {
+    const v1::EdgeStatus& edge = fleet.edges(index);
+    const std::string& key_id = edge.report().certificate_key_id();
+    if (key_id.empty() || (!names.empty() && !edges.contains(edge.name()))) continue;
+    const bool is_left_out = edges.contains(edge.name()) && !renewed_key_ids.contains(key_id);
+    if (is_left_out || IsLockedOut(edge, authority, fleet.clock_ms()))
+      missed.push_back(LabelOfEdge(fleet, index));
+  }
   if (missed.empty()) return ExitCode::kOk;
   return absl::FailedPreconditionError(absl::StrCat(
       "the certificate in use is NOT renewed at ", ListEdgeLabels(missed),
-      ", as it has ended, is revoked, or has other grants than the newest of that name\nhint: copy "
-      "the newest directory there"));
+      ", as it has ended, is revoked, is of a dropped authority, or has other grants than the "
+      "newest of that name\nhint: make its directory again with slipctl cert client --replace, and "
+      "copy that there; slipctl mirror remove --edge forgets an edge that is gone for good"));
 }
 
 }  // namespace slipstream::cli

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/key_id.h"
-#include "storage/entry.h"
 #include "storage/frame_size.h"
 #include "storage/options.h"
 
@@ -146,11 +145,29 @@ void Copier::ReadNotesThen(Executor::Task then) {
       key.is_hub_noted = key.at_hub.has_value() && notes_.FingerprintOf(*key.at_hub) == noted;
       key.is_edge_noted = key.at_edge.state == KeyRecord::State::kStored &&
                           notes_.FingerprintOf(key.at_edge.content) == noted;
-      key.is_fetched = notes[index].is_fetched;
-      key.former = notes[index].former;
+      key.is_fetched = notes[index].origin == Note::Origin::kFetched;
+      key.may_be_unseen = notes[index].origin != Note::Origin::kHeld;
     }
-    then();
+    const bool drops = state_.resume.has_value() && state_.resume->side == ResumeSide::kEdgeOnly;
+    drops ? ReadFormerThen(notes, then) : then();
   });
+}
+
+// Reads the copies of the values that the fetch has replaced. One that is gone stays so.
+void Copier::ReadFormerThen(const std::vector<Note>& notes, Executor::Task then) {
+  std::vector<std::string> copies;
+  for (size_t index = 0; index < notes.size(); ++index) {
+    copies.push_back(KeyOfCopy(kReplacedPrefix, dirty_.batch()[index].key,
+                               absl::FromUnixMillis(notes[index].copied_at_ms)));
+  }
+  const auto take = [this, then = std::move(then)](absl::StatusOr<std::vector<KeyRecord>> read) {
+    if (absl::IsDataLoss(read.status()) && work_->count > 1) return EndBatch(0);
+    if (!read.ok()) return sides_.callbacks.End(read.status());
+    work_->count = read->size();
+    work_->former = *std::move(read);
+    then();
+  };
+  sides_.edge.ReadRecords(std::move(copies), sides_.callbacks.OnOutcome(take));
 }
 
 void Copier::MeasureHubThen(Executor::Task then) {
@@ -244,7 +261,7 @@ void Copier::Prepare(Deed deed, size_t index, absl::Time now) {
     case Deed::kFetch:
       return PrepareFetch(index);
     case Deed::kNote:
-      return PrepareNote(index, /*is_fetched=*/false);
+      return PrepareNote(index, {});
     case Deed::kRefresh:
     case Deed::kReplace:
     case Deed::kYield:
@@ -262,23 +279,24 @@ void Copier::PrepareMerge(Deed deed, size_t index, absl::Time now) {
   if (deed == Deed::kOverrule) {
     SetAsideAtHub(index, *key.at_hub, now);
     PrepareCopy(index, CopyOfHubValue(*key.at_hub, now), now);
-    return PrepareNote(index, /*is_fetched=*/false);  // So that another try sets it aside no more.
+    return PrepareNote(index, {});  // So that another try sets it aside no more.
   }
   work_->at_edge.conditions.push_back({name, LiveContent(key.at_edge, state_.host.Now())});
   if (deed == Deed::kDrop) {
     PrepareCopy(index, CopyOfHubValue(key.at_hub.value_or(own), now), now);
-    if (key.former.has_value() && key.at_hub.has_value()) SetAsideAtHub(index, *key.at_hub, now);
-    if (key.former.has_value() && storage::IsExpired(key.former->expires_at_ms, now))
-      key.former.reset();
-    return work_->at_edge.writes.push_back({name, std::move(key.former)});
+    MaybeContent former = LiveContent(work_->former[index], now);
+    if (former.has_value() && key.at_hub.has_value()) SetAsideAtHub(index, *key.at_hub, now);
+    return work_->at_edge.writes.push_back({name, std::move(former)});
   }
   if (is_stored) PrepareCopy(index, own, now);
   if (is_stored && deed == Deed::kYield)
     SetAsideAtHub(index, {own.value, state_.keeps ? 0 : own.expires_at_ms}, now);
   if (key.at_hub.has_value()) {
     ++work_->tally.fetched;
-    const bool is_refresh = deed == Deed::kRefresh;
-    PrepareNote(index, is_refresh, is_refresh ? LiveContent(key.at_edge, now) : absl::nullopt);
+    PrepareNote(index,
+                deed == Deed::kRefresh
+                    ? Note{Note::Origin::kFetched, {}, is_stored ? absl::ToUnixMillis(now) : 0}
+                    : Note());
     if (state_.keeps) key.at_hub->expires_at_ms = own.expires_at_ms;
   }
   work_->at_edge.writes.push_back({name, std::move(key.at_hub)});
@@ -288,15 +306,18 @@ void Copier::PrepareFetch(size_t index) {
   const std::string& name = dirty_.batch()[index].key;
   KeySides& key = work_->keys[index];
   ++work_->tally.fetched;
-  if (way_ != Way::kUp) PrepareNote(index, state_.stage != MirrorStage::kFilling);
+  using Origin = Note::Origin;
+  const Origin of_empty = state_.has_served ? Origin::kFilled : Origin::kHeld;
+  if (way_ != Way::kUp)
+    PrepareNote(index, {state_.stage == MirrorStage::kFilling ? of_empty : Origin::kFetched});
   if (state_.keeps) key.at_hub->expires_at_ms = key.at_edge.content.expires_at_ms;
   work_->at_edge.lacking_keys.push_back(name);
   work_->at_edge.writes.push_back({name, std::move(key.at_hub)});
 }
 
 // The note is of the hub's value.
-void Copier::PrepareNote(size_t index, bool is_fetched, MaybeContent former) {
-  const Note note{is_fetched, notes_.FingerprintOf(*work_->keys[index].at_hub), std::move(former)};
+void Copier::PrepareNote(size_t index, Note note) {
+  note.fingerprint = notes_.FingerprintOf(*work_->keys[index].at_hub);
   work_->at_edge.writes.push_back(notes_.WriteOf(dirty_.batch()[index].key, note));
 }
 
@@ -330,12 +351,14 @@ bool Copier::PrepareAtHub(size_t index, MaybeContent wanted) {
 }
 
 void Copier::PrepareCopy(size_t index, KeyContent content, absl::Time now) {
-  work_->at_edge.writes.push_back(
+  work_->copies.writes.push_back(
       {KeyOfCopy(kReplacedPrefix, dirty_.batch()[index].key, now), std::move(content)});
 }
 
 void Copier::WriteEdge(Executor::Task then) {
-  if (work_->at_edge.writes.empty()) return then();
+  MirrorSide::Batch batch =
+      std::exchange(work_->copies.writes.empty() ? work_->at_edge : work_->copies, {});
+  if (batch.writes.empty()) return then();
   const auto take = [this,
                      then = std::move(then)](const absl::StatusOr<MirrorSide::Written>& written) {
     const absl::Status& error = written.status();
@@ -349,9 +372,9 @@ void Copier::WriteEdge(Executor::Task then) {
       dirty_.NoteOwnWrites(written->versions);
       state_.progress.copied_count += written->versions.size();
     }
-    then();
+    WriteEdge(then);
   };
-  sides_.edge.Write(std::move(work_->at_edge), sides_.callbacks.OnOutcome(take));
+  sides_.edge.Write(std::move(batch), sides_.callbacks.OnOutcome(take));
 }
 
 void Copier::WriteHub(Executor::Task then) {

@@ -66,6 +66,9 @@ class Copier {
     Executor::Task then;
     size_t count = 0;  // How many of its keys are still part of it.
     std::vector<KeySides> keys = {};
+    std::vector<KeyRecord> former = {};  // For Deed::kDrop, one for each of `keys`.
+    // Written before `at_edge`, as a batch may have no room for two values.
+    MirrorSide::Batch copies = {};
     MirrorSide::Batch at_edge = {};
     MirrorSide::Batch at_hub = {};
     bool is_sent = false;    // The hub may have `at_hub`.
@@ -81,6 +84,7 @@ class Copier {
   void ReadEdge(Contents at_hub);
   void TakeFromEdge(absl::StatusOr<std::vector<KeyRecord>> read);
   void ReadNotesThen(Executor::Task then);
+  void ReadFormerThen(const std::vector<Note>& notes, Executor::Task then);
   void MeasureHubThen(Executor::Task then);
   void Plan(absl::Time now);
   void Prepare(Deed deed, size_t index, absl::Time now);
@@ -88,7 +92,7 @@ class Copier {
   void PrepareFetch(size_t index);
   // Returns false if the hub has no room.
   bool PrepareAtHub(size_t index, MaybeContent wanted);
-  void PrepareNote(size_t index, bool is_fetched, MaybeContent former = absl::nullopt);
+  void PrepareNote(size_t index, Note note);
   void SetAsideAtHub(size_t index, KeyContent content, absl::Time now);
   void PrepareCopy(size_t index, KeyContent content, absl::Time now);
   void WriteEdge(Executor::Task then);

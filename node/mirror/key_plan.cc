@@ -90,10 +90,11 @@ Deed Overrule(const KeySides& key, const PlanTerms& terms) {
   return IsOfEarlierDisk(key, terms) ? Deed::kNothing : Deed::kOverrule;
 }
 
-// The edge has held the hub's value, so its own record wins. But a value that was fetched into a
-// disk with keys of its own may have been put over unseen, as by a till that counts too low.
+// The edge has held the hub's value, so its own record wins. But a value that was fetched to a
+// disk that was in use may have been put over unseen, as by a till that counts too low.
 Deed Succeed(const KeySides& key) {
-  return key.is_fetched && key.at_edge.state == State::kStored ? Deed::kOverrule : Deed::kNothing;
+  return key.may_be_unseen && key.at_edge.state == State::kStored ? Deed::kOverrule
+                                                                  : Deed::kNothing;
 }
 
 Deed PlanEdgeOnly(const KeySides& key, const PlanTerms& terms) {

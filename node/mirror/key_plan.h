@@ -40,8 +40,9 @@ struct KeySides {
   // Of a stopped upload: which of the two values the key's note names.
   bool is_hub_noted = false;
   bool is_edge_noted = false;
-  bool is_fetched = false;  // These two are as in that note.
-  MaybeContent former = {};
+  // By that note: the value came beside keys of the edge's own, and to a disk that was in use.
+  bool is_fetched = false;
+  bool may_be_unseen = false;
 };
 
 enum class Deed {
@@ -53,7 +54,7 @@ enum class Deed {
   kPutAtEdge,
   kDeleteAtEdge,
   kFetch,     // Puts it at the edge, unless a client has written it meanwhile.
-  kRefresh,   // Likewise, over a clean record. The note and a copy keep the edge's value.
+  kRefresh,   // Likewise, over a clean record. It keeps a copy of the edge's value.
   kNote,      // Notes that both have the value.
   kReplace,   // Makes the edge equal to the hub, likewise, and keeps a copy of the edge's value.
   kYield,     // The same, but first sets the edge's value aside at the hub.

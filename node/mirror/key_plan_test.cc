@@ -107,14 +107,14 @@ TEST(KeyPlanTest, AStopTakesTheValueOfTheHubOverACleanRecordButDeletesNothing) {
   EXPECT_EQ(PlanKey({.at_edge = Both(State::kStored).at_edge}, terms), Deed::kNothing);
 }
 
-TEST(KeyPlanTest, AValueThatWasFetchedBesideOthersIsSetAsideBeforeAPutReplacesIt) {
+TEST(KeyPlanTest, AValueThatWasFetchedToAUsedDiskIsSetAsideBeforeAPutReplacesIt) {
   PlanTerms terms = TermsOf(Way::kMerge);
   for (const ResumeSide side : {ResumeSide::kNone, ResumeSide::kEdgeOnly}) {
     terms.side = side;
     KeySides key = Both(State::kStored);
-    key.is_hub_noted = key.is_fetched = true;
+    key.is_hub_noted = key.may_be_unseen = true;
     EXPECT_EQ(PlanKey(key, terms), Deed::kOverrule);
-    key.is_fetched = false;
+    key.may_be_unseen = false;
     EXPECT_EQ(PlanKey(key, terms), Deed::kNothing);
   }
 }

@@ -293,7 +293,9 @@ EdgeSide::Facts LocalSide::facts() const {
           .damage_stamp = service_->Read().quarantined()->stamp,
           .floor = store.floor().hlc,
           .wants_floor = store.floors().wants_floor(),
-          .grace = service_->replica->options().expired_grace};
+          .grace = service_->replica->options().expired_grace,
+          .is_new = store.engine().recovery_report().created &&
+                    service_->replica->options().peers.empty()};
 }
 
 std::vector<std::string> LocalSide::DamagedKeys(const storage::ListRange& range) const {

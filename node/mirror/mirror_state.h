@@ -154,7 +154,8 @@ struct MirrorState {
   base::Hlc last_written = 0;                 // Of the keys that the watch has told of.
   // A put may have reached a hub node, or be on its way there, without the mirror's knowledge.
   bool needs_proof = true;
-  base::Hlc proved = 0;  // No key that was deleted up to this HLC can show at the hub again.
+  bool has_served = true;  // A client may have written at this disk before its fetch.
+  base::Hlc proved = 0;    // No key that was deleted up to this HLC can show at the hub again.
   std::set<std::string> checked_pages = {};  // Of a history: as ValueCheck::Memory.
 };
 

@@ -1,5 +1,8 @@
 #include "node/mirror/notes.h"
 
+#include <algorithm>
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -12,7 +15,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "base/key_id.h"
@@ -21,16 +23,16 @@
 namespace slipstream::node {
 namespace {
 
-constexpr absl::string_view kFetchedNote = "n1 fetched ";
-constexpr absl::string_view kHeldNote = "n1 held ";
+// As in Note::Origin.
+constexpr std::array<absl::string_view, 3> kOriginWords = {"held", "filled", "fetched"};
 
 Note ParseNote(absl::string_view text) {
-  if (absl::ConsumePrefix(&text, kHeldNote)) return {false, std::string(text)};
-  if (!absl::ConsumePrefix(&text, kFetchedNote)) return {};
-  std::vector<std::string> words = absl::StrSplit(text, absl::MaxSplits(' ', 2));
-  Note note{true, std::move(words[0])};
-  if (uint64_t expires_at_ms = 0; words.size() == 3 && absl::SimpleAtoi(words[1], &expires_at_ms))
-    note.former = KeyContent{std::move(words[2]), expires_at_ms};
+  const std::vector<absl::string_view> words = absl::StrSplit(text, ' ');
+  if (words.size() < 3 || words[0] != "n1") return {};
+  const auto* const origin = std::ranges::find(kOriginWords, words[1]);
+  if (origin == kOriginWords.end()) return {};
+  Note note{static_cast<Note::Origin>(origin - kOriginWords.begin()), std::string(words[2])};
+  if (words.size() > 3 && !absl::SimpleAtoi(words[3], &note.copied_at_ms)) return {};
   return note;
 }
 
@@ -53,9 +55,9 @@ std::string Notes::FingerprintOf(const KeyContent& content) const {
 }
 
 KeyAndContent Notes::WriteOf(absl::string_view key, const Note& note) const {
-  std::string text = absl::StrCat(note.is_fetched ? kFetchedNote : kHeldNote, note.fingerprint);
-  if (note.former.has_value())
-    absl::StrAppend(&text, " ", note.former->expires_at_ms, " ", note.former->value);
+  std::string text =
+      absl::StrCat("n1 ", kOriginWords[static_cast<size_t>(note.origin)], " ", note.fingerprint);
+  if (note.copied_at_ms != 0) absl::StrAppend(&text, " ", note.copied_at_ms);
   return {KeyOf(key), KeyContent{std::move(text)}};
 }
 

@@ -21,11 +21,15 @@
 namespace slipstream::node {
 
 struct Note {
-  // The edge has the value only because its stop has fetched it. Otherwise the disk was empty, or
-  // had the value already.
-  bool is_fetched = false;
+  enum class Origin {
+    kHeld,     // The edge had the value already, or no client can have written before it came.
+    kFilled,   // Its stop has fetched it into a prefix without keys, at a disk that was in use.
+    kFetched,  // Likewise, beside keys of its own.
+  };
+
+  Origin origin = Origin::kHeld;
   std::string fingerprint = {};  // Empty if there is no note.
-  MaybeContent former = {};      // The edge's own value, if the fetched one has replaced that.
+  int64_t copied_at_ms = 0;      // Names the copy of the value that a fetch has replaced; 0: none.
 };
 
 // Names and reads the notes of one run. Thread-compatible.

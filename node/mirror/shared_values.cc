@@ -43,7 +43,8 @@ void SharedValues::TakeNotes(const std::vector<Note>& notes) {
     waiting_.pop_front();
     const std::string fingerprint =
         notes_.FingerprintOf(value.digest.value_or(base::ValueDigest()), value.expires_at_ms);
-    if (use_ == Use::kFindFetched && note.is_fetched) fetched.push_back(value.key);
+    if (use_ == Use::kFindFetched && note.origin == Note::Origin::kFetched)
+      fetched.push_back(value.key);
     if (use_ == Use::kNote && note.fingerprint != fingerprint)
       batch.writes.push_back(notes_.WriteOf(value.key, {.fingerprint = fingerprint}));
   }

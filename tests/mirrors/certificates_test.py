@@ -102,17 +102,25 @@ class CertificatesTest(edges.TestCase):
     second = int(time.time())
     wait_until_none(lambda: int(time.time()) == second)
     self.cert("client", "shop", "--upload=shop/", f"--out={self.path('shop')}", "--replace")
-    self.assertRegex(self.publish(code=1).error, "(?s)NOT renewed at .*shop.*copy the newest")
+    self.assertRegex(self.publish(code=1).error, "(?s)NOT renewed at .*shop.*--replace")
 
   def test_a_renewal_names_the_edge_that_is_locked_out(self):
     self.cert("client", "kiosk", *PREFIXES[:1], f"--out={self.path('kiosk')}", "--valid-for=10s")
     kiosk = self.start_edge("kiosk", "kiosk", *PREFIXES[:1])
     wait_until_none(lambda: "kiosk" not in self.listed())
     kiosk.stop()
-    self.publish("kiosk")
     end_ms = self.listed()["kiosk"]["certificate_expires_at_ms"]
     wait_until_none(lambda: time.time() * 1000 <= end_ms)
-    self.assertRegex(self.publish("kiosk", code=1).error, "(?s)NOT renewed at .*kiosk")
+    self.assertRegex(self.publish(code=1).error, "(?s)NOT renewed at kiosk,")
+
+  def test_a_renewal_names_the_edge_that_has_missed_a_new_authority(self):
+    self.writer.end()
+    self.edge.stop()
+    for step in ("add", "switch"):
+      self.insist(step)
+      self.publish()
+    self.insist("drop")
+    self.assertRegex(self.publish(code=1).error, "(?s)NOT renewed at shop,")
 
   def test_a_certificate_reports_only_on_the_prefixes_of_its_grants(self):
     self.ctl(self.hub[0], "mirror", "add", "--download=public/")

@@ -105,6 +105,18 @@ class OrderTest(HubTestCase):
     self.assertEqual(self.hub.get(b"shop/later").value, b"another sale")
     self.assertEqual(list(values(self.hub, b"mirror:shop/,replaced:").values()), [b"2"])
 
+  def test_so_does_one_that_a_new_disk_fetches_after_it_has_counted_offline(self):
+    self.hub.stop()
+    self.edge.stop()
+    shutil.rmtree(self.edge.directory)
+    self.edge.start().put(b"counter", b"1")
+    self.hub.start()
+    wait_for_problem(self.edge, b"shop/", "this disk is new")
+    self.edge.put(b"shop/later", b"another sale")
+    self.ctl(self.edge, "mirror", "resume")
+    self.assert_mirrored(self.edge, self.hub)
+    self.assertEqual(list(values(self.hub, b"mirror:shop/,replaced:").values()), [b"2"])
+
   def test_the_loser_of_a_conflict_is_named_and_stays_at_the_hub_until_it_is_deleted(self):
     self.restore_edge_and_put(b"shop/total", b"3")
     self.wait_for_states("stopped")

@@ -31,6 +31,20 @@ class ClusterTest(TestCase):
     self.nodes[0].kill()
     self.assertEqual(self.expect(OK, self.nodes, "get", "a", "--level=quorum").text, "1\n")
 
+  def test_a_node_that_has_just_woken_counts_what_it_has_missed(self):
+    self.nodes[0].signal(signal.SIGSTOP)
+    self.await_unreachable_first()
+    keys = "".join(f"k{number}\tv\n" for number in range(20000)).encode()
+    self.expect(OK, self.nodes[1], "import", "-", "--format=tsv", "--level=quorum", stdin=keys)
+    self.nodes[0].signal(signal.SIGCONT)
+    self.assertEqual(self.expect(OK, self.nodes, "count").text, "20000\n")
+
+  def await_unreachable_first(self):
+    """From then on no push waits for the first node."""
+    wait_until(lambda: slipctl(self.nodes[1], "put", "a", "1", "--level=all").code == UNREACHABLE,
+               "a refusal")
+    self.expect(OK, self.nodes[1], "delete", "a")
+
   def test_each_write_is_on_all_members_when_it_ends(self):
     for command in WRITES:
       self.expect(OK, self.nodes[0], *command, "--level=all", stdin=PAIR)
