@@ -50,6 +50,7 @@ struct NodeSummary {
   std::vector<NodeId> repairs_with;
   MachineNames machine = {};
   uint32_t redis_rules_crc = 0;  // Only reported, so that rules which differ are noticed; 0: none.
+  uint32_t stored_form = 0;      // Nodes with the same push records as they store them; 0: none.
 };
 
 }  // namespace slipstream::gossip

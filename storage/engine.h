@@ -34,19 +34,19 @@
 #include "storage/record_scan.h"
 #include "storage/recovery_report.h"
 #include "storage/scrub_progress.h"
+#include "storage/stored_records.h"
 
 namespace slipstream::storage {
 
-// Of snapshot_source.h and write_stream.h.
-struct SnapshotSource;
-struct StreamedRecord;
+struct SnapshotSource;  // Of snapshot_source.h.
+struct StreamedRecord;  // Of write_stream.h, as the next.
 struct WriteStream;
 
 // Thread-safe: a lock per stripe of 8 shards (a shard is the first byte of key_id), then one for
 // the log's open frame. Readers and writers wait for no disk, except that a write may have to make
 // room (Write). Keys that left memory cost a page of a run: Get, GetRecord, Apply, Transact and
 // VisitEntries may read the disk for them. If that page is damaged, the engine stops: status().
-class Engine {
+class Engine : public StoredRecords {
  public:
   // Opens the store in `directory`, taking its lock, creating it if options.create_if_missing.
   // Replays the log: a torn tail is cut and reported, never an error; damage before the tail

@@ -26,6 +26,9 @@ struct WriteResult {
   // Records appended; Apply skips those that are not newer than what is stored.
   size_t applied_count = 0;
   uint64_t bytes = 0;  // Of the records that Write or Transact has appended.
+  // Those records as the log has them, without a Commit, if StoredRecords::ReturnStored asks for
+  // that and they fit one frame.
+  std::string stored = {};
 };
 
 // The outcome of a Get.

@@ -15,14 +15,19 @@
 #include "node/record/record_check.h"
 #include "node/store/repair_view.h"
 #include "storage/engine.h"
+#include "storage/format/record.h"
 
 namespace slipstream::node {
 namespace {
+
+using Form = RecordGroups::Form;
 
 // At least what an entry takes in a message.
 constexpr size_t kEntryBytes = 64;
 // Pushed records that are applied at once. Readers of their shards wait meanwhile.
 constexpr size_t kJoinedMax = 128;
+constexpr size_t kSampleEntriesMax = 64;
+constexpr size_t kBriefVisitedMax = 256;
 
 absl::Status CheckKeyCount(size_t count) {
   if (count <= kFetchKeyIdsMax) return absl::OkStatus();
@@ -65,7 +70,8 @@ size_t JoinSingles(const RecordGroups& groups, absl::Span<const size_t> indexes,
   absl::flat_hash_set<absl::string_view> keys;
   if (indexes.size() > 1) keys.reserve(indexes.size());
   for (const size_t index : indexes) {
-    if (groups[index].record_count > 1 || indexes.size() == 1) break;
+    const RecordGroups::Group& group = groups[index];
+    if (group.record_count > 1 || group.form != Form::kPlain || indexes.size() == 1) break;
     bool is_new = false;
     groups.Visit(index, [&](const RecordRef& record) { is_new = keys.insert(record.key).second; });
     if (!is_new) break;
@@ -74,6 +80,65 @@ size_t JoinSingles(const RecordGroups& groups, absl::Span<const size_t> indexes,
   unpacked.Clear();
   for (const size_t index : indexes.first(count)) unpacked.Add(groups, index);
   return count;
+}
+
+// Returns the records of the first of the stored groups with these `indexes`, and of those behind
+// it that need not be applied apart. Takes them off `indexes`.
+std::vector<storage::RecordView> TakeStored(const RecordGroups& groups,
+                                            absl::Span<const size_t>& indexes) {
+  const Form form = groups[indexes[0]].form;
+  size_t count = 0;
+  size_t record_count = 0;
+  do {
+    record_count += groups[indexes[count++]].record_count;
+  } while (form == Form::kStoredEach && count < indexes.size() &&
+           groups[indexes[count]].form == form);
+  std::vector<storage::RecordView> records;
+  records.reserve(record_count);
+  for (const size_t index : indexes.first(count)) {
+    for (absl::string_view rest = groups.StoredAt(index); !rest.empty();)
+      rest.remove_prefix(records.emplace_back(storage::ViewRecord(rest)).bytes());
+  }
+  indexes.remove_prefix(count);
+  return records;
+}
+
+// Returns how many of these single writes are applied at once. The parts are even, as a short last
+// one would not pass for a bulk load. A watch is to see each value of a key.
+size_t CountJoined(absl::Span<const storage::RecordView> records, const Feed& feed) {
+  const size_t count = records.size() / (1 + (records.size() - 1) / kJoinedMax);
+  absl::flat_hash_set<absl::string_view> watched;
+  for (size_t index = 0; index < count && feed.size() > 0; ++index) {
+    const absl::string_view key = records[index].key;
+    if (feed.Watches(key) && !watched.insert(key).second) return index;
+  }
+  return count;
+}
+
+absl::Status ApplyStored(ReplicaStore& store, absl::Span<const storage::RecordView> records,
+                         const PeerAnswerLimits& limits, absl::Time now,
+                         PushRecordsResponse& response) {
+  const bool is_atomic = records.front().header.tx_id != 0;
+  while (!records.empty()) {
+    const auto part =
+        records.first(is_atomic ? records.size() : CountJoined(records, store.feed()));
+    records.remove_prefix(part.size());
+    SLIP_ASSIGN_OR_RETURN(
+        const storage::WriteResult result,
+        store.ApplyStored(part, is_atomic ? storage::Atomicity::kAll : storage::Atomicity::kEach,
+                          now, limits.scope));
+    response.applied_count += result.applied_count;
+    if (result.applied_count == part.size()) continue;
+    for (const storage::RecordView& record : part) {
+      const base::Version stored = store.VersionOf(base::KeyIdOf(record.key));
+      // A later write of the same part had not come before this one.
+      const bool is_of_part =
+          stored.actor == record.version().actor && stored <= part.back().version();
+      if (stored > record.version() && !is_of_part)
+        response.superseded.push_back({record.header.hlc, stored});
+    }
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -124,17 +189,24 @@ absl::StatusOr<PushRecordsResponse> AnswerPushRecords(ReplicaStore& store,
     return MustHoldBack(record, now, limits.clock_skew_max);
   };
   for (size_t index = 0; index < groups.size(); ++index) {
-    unpacked.Clear();
-    unpacked.Add(groups, index);
-    const absl::Span<const storage::Record> group = unpacked.records();
-    SLIP_RETURN_IF_ERROR(CheckGroup(group));
-    if (std::any_of(group.begin(), group.end(), must_hold_back)) {
-      response.held_back_count += group.size();
+    bool is_held_back = IsFromFuture({.hlc = groups[index].last_hlc}, now, limits.clock_skew_max);
+    if (groups[index].form == Form::kPlain) {
+      unpacked.Clear();
+      unpacked.Add(groups, index);
+      SLIP_RETURN_IF_ERROR(CheckGroup(unpacked.records()));
+      is_held_back = std::ranges::any_of(unpacked.records(), must_hold_back);
+    }
+    if (is_held_back) {
+      response.held_back_count += groups[index].record_count;
     } else {
       taken.push_back(index);
     }
   }
   for (auto rest = absl::MakeConstSpan(taken); !rest.empty();) {
+    if (groups[rest[0]].form != Form::kPlain) {
+      SLIP_RETURN_IF_ERROR(ApplyStored(store, TakeStored(groups, rest), limits, now, response));
+      continue;
+    }
     const auto atomicity =
         groups[rest[0]].record_count > 1 ? storage::Atomicity::kAll : storage::Atomicity::kEach;
     rest.remove_prefix(JoinSingles(groups, rest, unpacked));
@@ -171,7 +243,11 @@ absl::StatusOr<ListChangesResponse> AnswerListChanges(ReplicaStore& store,
   query.known = store.ledger().Expand(request.known);
   query.entries_max = std::min(request.entries_max, limits.message_bytes_max / kEntryBytes);
   SLIP_ASSIGN_OR_RETURN(const auto before, store.quarantine().Current());
-  SLIP_ASSIGN_OR_RETURN(response.page, store.changes().List(store.engine(), query));
+  // The caller of a sample's first page may learn from it that it only has to wait for pushes.
+  const bool is_brief = request.from == base::KeyId{} && request.entries_max <= kSampleEntriesMax;
+  SLIP_ASSIGN_OR_RETURN(
+      response.page,
+      store.changes().List(store.engine(), query, is_brief ? kBriefVisitedMax : SIZE_MAX));
   SLIP_ASSIGN_OR_RETURN(const auto after, store.quarantine().Current());
   response.is_partial = !before->is_empty() || !after->is_empty();
   if (before->stamp == after->stamp) response.quarantine_stamp = after->stamp;

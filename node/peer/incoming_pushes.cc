@@ -109,7 +109,7 @@ class IncomingPushes final : public PushStreamReactor {
     AdvanceAndUnlock();
     if (!response.ok()) return Conclude(push, response.status());
     push.message.Swap(&*response);
-    serving_.commits->RunWhenDurable(
+    serving_.commits->FlushAndRun(
         lsn, [this, &push](const absl::Status& status) { Conclude(push, status); },
         CommitQueue::OnHang::kRefuse);
   }

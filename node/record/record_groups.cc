@@ -3,34 +3,36 @@
 #include <algorithm>
 #include <cstring>
 
+#include "absl/container/inlined_vector.h"
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/coding.h"
 #include "base/digest.h"
+#include "base/error_reason.h"
+#include "node/record/field_reader.h"
 #include "node/record/record_check.h"
+#include "storage/format/compression.h"
+#include "storage/format/record.h"
 
 namespace slipstream::node {
 namespace {
 
-// A tag is the number of a field, times eight, and how its value is laid out.
-constexpr char Varint(int field) { return static_cast<char>(field << 3); }
-constexpr char Fixed64(int field) { return static_cast<char>(field << 3 | 1); }
-constexpr char Sized(int field) { return static_cast<char>(field << 3 | 2); }
-
-constexpr char kGroupTag = Sized(1);   // In PushRecordsRequest.
-constexpr char kRecordTag = Sized(1);  // In RecordGroup.
-constexpr char kKeyTag = Sized(1);     // In Record, like the next six.
-constexpr char kValueTag = Sized(2);
-constexpr char kVersionTag = Sized(3);
-constexpr char kSequenceTag = Varint(4);
-constexpr char kExpiryTag = Varint(5);
-constexpr char kTombstoneTag = Varint(6);
-constexpr char kDigestTag = Sized(7);
-constexpr char kHlcTag = Fixed64(1);  // In Version, like the next.
-constexpr char kActorTag = Fixed64(2);
+constexpr char kGroupTag = SizedTag(1);   // In PushRecordsRequest.
+constexpr char kRecordTag = SizedTag(1);  // In RecordGroup.
+constexpr char kStoredTag = SizedTag(2);  // Likewise.
+constexpr char kKeyTag = SizedTag(1);     // In Record, like the next six.
+constexpr char kValueTag = SizedTag(2);
+constexpr char kVersionTag = SizedTag(3);
+constexpr char kSequenceTag = VarintTag(4);
+constexpr char kExpiryTag = VarintTag(5);
+constexpr char kTombstoneTag = VarintTag(6);
+constexpr char kDigestTag = SizedTag(7);
+constexpr char kHlcTag = Fixed64Tag(1);  // In Version, like the next.
+constexpr char kActorTag = Fixed64Tag(2);
 
 constexpr size_t kDigestBytes = sizeof(base::ValueDigest::bytes);
 
-// The next two take the same calls: one counts the bytes that the other writes.
+// The next three take the same calls: one counts the bytes that the others write.
 struct Counter {
   void Byte(char) { ++count; }
   void Bytes(absl::string_view bytes) { count += bytes.size(); }
@@ -41,6 +43,12 @@ struct Writer {
   void Byte(char byte) { *next++ = byte; }
   void Bytes(absl::string_view bytes) { next = std::copy(bytes.begin(), bytes.end(), next); }
   char* next;
+};
+
+struct Appender {
+  void Byte(char byte) { text->push_back(byte); }
+  void Bytes(absl::string_view bytes) { text->append(bytes.data(), bytes.size()); }
+  std::string* text;
 };
 
 void PutVarint(char tag, uint64_t number, auto& out) {
@@ -100,51 +108,6 @@ void PutGroup(absl::Span<const RecordRef> records, auto& out) {
   PutMessage(kGroupTag, put_records, out);
 }
 
-// Reads the fields of a message in the order of their numbers. A field that is not next reads as
-// zero or empty, and so does one that is malformed. Such bytes stay, so that is_done() is false.
-class FieldReader {
- public:
-  explicit FieldReader(absl::string_view bytes) : rest_(bytes) {}
-
-  uint64_t Number(char tag) {
-    if (rest_.empty() || rest_[0] != tag) return 0;
-    uint64_t number = 0;
-    for (size_t index = 1; index < rest_.size() && index <= kVarintBytesMax; ++index) {
-      const auto byte = static_cast<uint8_t>(rest_[index]);
-      number |= uint64_t{byte & 0x7fU} << 7 * (index - 1);
-      if (byte >= 0x80) continue;
-      // Only the shortest form of a number that is not zero, and that has 64 bits at most.
-      if (byte == 0 || (index == kVarintBytesMax && byte > 1)) return 0;
-      rest_.remove_prefix(index + 1);
-      return number;
-    }
-    return 0;
-  }
-
-  uint64_t Fixed64(char tag) {
-    if (rest_.size() <= sizeof(uint64_t) || rest_[0] != tag) return 0;
-    const auto number = base::LoadLittle<uint64_t>(rest_.data() + 1);
-    if (number != 0) rest_.remove_prefix(1 + sizeof(uint64_t));
-    return number;
-  }
-
-  absl::string_view Bytes(char tag) {
-    FieldReader ahead = *this;
-    const uint64_t count = ahead.Number(tag);
-    if (count > ahead.rest_.size()) return {};
-    rest_ = ahead.rest_.substr(count);
-    return ahead.rest_.substr(0, count);
-  }
-
-  bool is_done() const { return rest_.empty(); }
-  absl::string_view rest() const { return rest_; }
-
- private:
-  static constexpr size_t kVarintBytesMax = 10;
-
-  absl::string_view rest_;
-};
-
 // Calls `visit` for each record of `group`, the inside of a RecordGroup, until it returns false.
 // Returns whether it never did, and all bytes were as PutGroup writes them.
 bool VisitRecords(absl::string_view group, const auto& visit) {
@@ -174,7 +137,47 @@ void Count(const RecordRef& record, RecordGroups::Group& group) {
   group.message_bytes += record.key.size() + record.value.size() + kRecordOverheadBytes;
 }
 
+// Returns what there is to know of a stored group that ends at `end`.
+RecordGroups::Group DescribeStored(absl::string_view records, size_t end) {
+  RecordGroups::Group group{.end = end};
+  while (!records.empty()) {
+    const storage::RecordView record = storage::ViewRecord(records);
+    records.remove_prefix(record.bytes());
+    Count({.key = record.key, .version = record.version()}, group);
+    group.message_bytes += record.header.raw_bytes;
+    group.form = record.header.tx_id == 0 ? RecordGroups::Form::kStoredEach
+                                          : RecordGroups::Form::kStoredAtomic;
+  }
+  return group;
+}
+
+absl::Status InvalidStored(absl::string_view what) {
+  return base::WithReason(absl::InvalidArgumentError(absl::StrCat("stored group: ", what)),
+                          base::kReasonMessageInvalid);
+}
+
 }  // namespace
+
+absl::Status CheckStored(absl::string_view records) {
+  absl::InlinedVector<absl::string_view, 8> keys;  // Of a transaction.
+  storage::RecordHeader last;
+  do {
+    const absl::StatusOr<storage::RecordView> record = storage::DecodeRecord(records);
+    if (!record.ok()) return InvalidStored(record.status().message());
+    const storage::RecordHeader& header = record->header;
+    if (!IsChange(header) || header.flags != 0) return InvalidStored("a record is no new write");
+    if (last.hlc != 0 &&
+        (header.hlc <= last.hlc || header.actor != last.actor || header.tx_id != last.tx_id))
+      return InvalidStored("its records do not follow each other");
+    if (header.tx_id != 0) keys.push_back(record->key);
+    last = header;
+    records.remove_prefix(record->bytes());
+  } while (!records.empty());
+  std::sort(keys.begin(), keys.end());
+  return std::adjacent_find(keys.begin(), keys.end()) == keys.end()
+             ? absl::OkStatus()
+             : InvalidStored("a key occurs twice in a transaction");
+}
 
 RecordRef RefTo(const storage::Record& record) {
   return {.key = record.key,
@@ -212,6 +215,12 @@ RecordGroups RecordGroups::TakeFront(absl::string_view& bytes,
   while (true) {
     const absl::string_view inside = reader.Bytes(kGroupTag);
     Group group{.end = bytes.size() - reader.rest().size()};
+    FieldReader fields(inside);
+    if (const absl::string_view stored = fields.Bytes(kStoredTag); !stored.empty()) {
+      if (!fields.is_done() || !CheckStored(stored).ok()) break;
+      taken.groups_.push_back(DescribeStored(stored, group.end));
+      continue;
+    }
     const auto check = [&group, is_sound](const RecordRef& record) {
       Count(record, group);
       return is_sound(record);
@@ -246,6 +255,13 @@ void RecordGroups::Add(absl::Span<const storage::Record> records) {
   Add(absl::MakeConstSpan(refs));
 }
 
+void RecordGroups::AddStored(absl::string_view records) {
+  Appender appender{&bytes_};
+  PutMessage(
+      kGroupTag, [records](auto& out) { PutBytes(kStoredTag, records, out); }, appender);
+  groups_.push_back(DescribeStored(records, bytes_.size()));
+}
+
 void RecordGroups::AddFrom(const RecordGroups& other, size_t index) {
   const absl::string_view bytes = other.BytesOf(index);
   bytes_.append(bytes.data(), bytes.size());
@@ -265,9 +281,19 @@ void RecordGroups::Visit(size_t index, absl::FunctionRef<void(const RecordRef&)>
   SLIP_CHECK(VisitRecords(FieldReader(BytesOf(index)).Bytes(kGroupTag), visit_all));
 }
 
+absl::string_view RecordGroups::StoredAt(size_t index) const {
+  return FieldReader(FieldReader(BytesOf(index)).Bytes(kGroupTag)).Bytes(kStoredTag);
+}
+
 std::vector<storage::Record> RecordGroups::Unpack(size_t index) const {
   std::vector<storage::Record> records;
-  Visit(index, [&records](const RecordRef& record) { Assign(record, records.emplace_back()); });
+  if (groups_[index].form == Form::kPlain)
+    Visit(index, [&records](const RecordRef& record) { Assign(record, records.emplace_back()); });
+  for (absl::string_view rest = StoredAt(index); !rest.empty();) {
+    const storage::RecordView stored = storage::ViewRecord(rest);
+    rest.remove_prefix(stored.bytes());
+    records.push_back(storage::RawRecordOf(stored).value());
+  }
   return records;
 }
 

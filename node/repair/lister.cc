@@ -54,6 +54,7 @@ absl::StatusOr<std::vector<merkle::EntrySummary>> Lister::OnPage(ListChangesResp
   if (quarantine_stamp_ == 0 || response.quarantine_stamp != quarantine_stamp_)
     quarantined_.reset();
   const bool is_of_sample = is_sampling();
+  const bool was_brief = is_of_sample && next_ == base::KeyId{};
   is_partial_ = is_partial_ || response.is_partial;
   next_ = page.next;
   listed_count_ += page.entries.size();
@@ -62,7 +63,8 @@ absl::StatusOr<std::vector<merkle::EntrySummary>> Lister::OnPage(ListChangesResp
   const bool has_filled_sample = listed_count_ == sample_count() && !page.entries.empty();
   const double effort_taken = has_filled_sample ? 1.0 / kReadsPerEffort : effort_;
   const double effort = effort_taken * absl::FDivDuration(options_.page_time, took);
-  effort_ = static_cast<uint32_t>(std::clamp<double>(effort, 1, kEffortMax));
+  if (!was_brief || has_filled_sample)
+    effort_ = static_cast<uint32_t>(std::clamp<double>(effort, 1, kEffortMax));
   std::vector<merkle::EntrySummary> lacking = Lacking(page.entries);
   lacking_count_ += lacking.size();
   if (is_of_sample && !is_sampling() && !sampled_.has_value()) {

@@ -7,6 +7,7 @@
 #include "absl/container/inlined_vector.h"
 #include "base/check.h"
 #include "node/record/record_check.h"
+#include "storage/format/record.h"
 
 namespace slipstream::node {
 
@@ -37,6 +38,28 @@ PushBatch MakePushBatch(absl::Span<const storage::Mutation> mutations, storage::
     if (group.size() < group_size) continue;
     batch.groups.Add(absl::MakeConstSpan(group));
     group.clear();
+  }
+  return batch;
+}
+
+PushBatch MakeStoredBatch(absl::string_view stored, size_t group_bytes_max,
+                          storage::Lsn release_lsn) {
+  constexpr size_t kHeadsBytes = 64;
+  PushBatch batch{.release_lsn = release_lsn};
+  batch.groups.Reserve(/*group_count=*/1, stored.size() + kHeadsBytes);
+  while (!stored.empty()) {
+    size_t end = 0;
+    size_t bytes = 0;
+    while (end < stored.size()) {
+      const storage::RecordView record = storage::ViewRecord(stored.substr(end));
+      const size_t more = record.key.size() + record.header.raw_bytes + kRecordOverheadBytes;
+      if (end > 0 && record.header.tx_id == 0 && bytes + more > group_bytes_max) break;
+      end += record.bytes();
+      bytes += more;
+    }
+    batch.groups.AddStored(stored.substr(0, end));
+    batch.bytes += bytes;
+    stored.remove_prefix(end);
   }
   return batch;
 }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/types/optional.h"
 #include "absl/types/span.h"
@@ -33,6 +34,11 @@ RecordRef RecordWritten(absl::Span<const storage::Mutation> mutations,
 // Makes the batch for what `result` says became of `mutations`.
 PushBatch MakePushBatch(absl::Span<const storage::Mutation> mutations, storage::Atomicity atomicity,
                         const storage::WriteResult& result, storage::Lsn release_lsn);
+
+// The same from WriteResult::stored. Only a transaction or a single record makes a group of more
+// than `group_bytes_max`.
+PushBatch MakeStoredBatch(absl::string_view stored, size_t group_bytes_max,
+                          storage::Lsn release_lsn);
 
 // A call's worth of what was queued.
 struct PushLoad {

@@ -59,8 +59,21 @@ void Pusher::Advance(absl::Time now) {
     if (link.pressure.Observe(backlog, state_.gossiper.turn_count(), now)) outruns_peers = true;
     next_tick_ = std::min(next_tick_, link.pressure.next_tick());
   }
+  ChooseForm();
   outruns_peers_.store(outruns_peers, std::memory_order_relaxed);
   state_.waits.set_outruns_peers(outruns_peers);
+}
+
+// All members get the same batches. One that has changed meanwhile refuses them, and catches up.
+void Pusher::ChooseForm() {
+  const uint32_t own_form = StoredFormOf(state_.options.storage.compression);
+  const auto fits = [&](const auto& each) {
+    return !each.second.queue.is_open() ||
+           state_.members().Find(each.first)->summary->stored_form == own_form;
+  };
+  const bool pushes_stored = is_wanted() && std::all_of(links_.begin(), links_.end(), fits);
+  if (std::exchange(pushes_stored_, pushes_stored) != pushes_stored)
+    state_.store.engine().ReturnStored(pushes_stored);
 }
 
 void Pusher::Hurry(const gossip::Token& token, absl::Time now) {
@@ -173,6 +186,7 @@ void Pusher::OnMembersChanged() {
     is_wanted_ = !queues_.empty();
   }
   std::erase_if(links_, has_gone);
+  ChooseForm();
   absl::MutexLock lock(&mutex_);
   stats_.dropped_record_count += dropped_count;
   // A member that has yet to answer may be any of the callers.

@@ -85,6 +85,7 @@ class Pusher {
   };
 
   bool IsPushing(gossip::NodeId node_id, base::Hlc hlc) const;
+  void ChooseForm();
   bool MaySend(const Link& link) const;
   void Send(gossip::NodeId node_id, Link& link, PushLoad load);
   void OnReply(gossip::NodeId node_id, uint64_t record_count,
@@ -96,6 +97,7 @@ class Pusher {
   PushGathering gathering_;
   std::map<gossip::NodeId, Link> links_;
   absl::Time next_tick_ = absl::InfiniteFuture();
+  bool pushes_stored_ = false;
   std::atomic<bool> outruns_peers_ = false;
 
   // Writers hold it shared while they queue, so that no queue goes away under them.

@@ -35,6 +35,8 @@ namespace {
 // Messages of less could not hold a step of a reconciliation.
 constexpr size_t kMessageBytesMin = 4096;
 // Some 16 to 64 entries each: about what a step reads of the log in small records.
+// A load ends between two groups, so several of them fill one.
+constexpr size_t kStoredGroupBytesMax = 32 << 10;
 constexpr size_t kBucketsPerScrub = 16;
 constexpr uint64_t kLeavesPerScrub = 32 * kBucketsPerScrub;
 // How long a call waits for its level while a member has just come.
@@ -457,7 +459,11 @@ absl::StatusOr<storage::WriteResult> Replica::WriteInOrder(
   if (result.ok()) result->lsn = store_->ReleaseLsn(result->lsn);
   PushBatch batch;
   if (result.ok() && !result->versions.empty()) {
-    if (protocol_->pusher().is_wanted() && !mutations.empty()) {
+    if (!result->stored.empty()) {
+      batch =
+          MakeStoredBatch(std::exchange(result->stored, {}),
+                          std::min(kStoredGroupBytesMax, options().message_bytes_max), result->lsn);
+    } else if (protocol_->pusher().is_wanted() && !mutations.empty()) {
       batch = MakePushBatch(mutations, atomicity, *result, result->lsn);
     }
     for (size_t index = 0; index < mutations.size(); ++index) {

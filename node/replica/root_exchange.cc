@@ -11,6 +11,7 @@
 #include "gossip/marks/features.h"
 #include "gossip/marks/token.h"
 #include "gossip/peer_table.h"
+#include "node/record/record_groups.h"
 
 namespace slipstream::node {
 namespace {
@@ -264,6 +265,7 @@ ExchangeRootsResponse RootExchange::Describe(
                             .heartbeat = listeners_.heartbeats->Own(std::move(heads))};
   own.responder.machine = state_.options.machine;
   own.responder.redis_rules_crc = state_.options.redis_rules_crc;
+  own.responder.stored_form = StoredFormOf(state_.options.storage.compression);
   own.responder.repairs_with = state_.view.Get()->repairs_with;
   return own;
 }

@@ -109,8 +109,21 @@ void ServeInBackground(const Serving& serving, UnaryCall* call, const v1::MultiG
   });
 }
 
+// The generated CallbackService, but that a pipeline comes as bytes.
+using KvStubs = v1::KvService;
+using ReadMethods = KvStubs::WithCallbackMethod_Get<KvStubs::WithCallbackMethod_MultiGet<
+    KvStubs::WithCallbackMethod_Wait<KvStubs::WithCallbackMethod_Watch<KvStubs::Service>>>>;
+using RangeMethods = KvStubs::WithCallbackMethod_Scan<KvStubs::WithCallbackMethod_List<
+    KvStubs::WithCallbackMethod_Count<KvStubs::WithCallbackMethod_Digests<
+        KvStubs::WithCallbackMethod_DeleteRange<ReadMethods>>>>>;
+using WriteMethods = KvStubs::WithCallbackMethod_Put<KvStubs::WithCallbackMethod_Delete<
+    KvStubs::WithCallbackMethod_Increment<KvStubs::WithCallbackMethod_Touch<RangeMethods>>>>;
+using KvMethods = KvStubs::WithCallbackMethod_BatchWrite<
+    KvStubs::WithCallbackMethod_Transact<KvStubs::WithCallbackMethod_Transaction<
+        KvStubs::WithRawCallbackMethod_Pipeline<WriteMethods>>>>;
+
 // Thread-safe.
-class KvService final : public v1::KvService::CallbackService {
+class KvService final : public KvMethods {
  public:
   explicit KvService(const Serving* serving) : serving_(*serving) {}
 
@@ -242,8 +255,7 @@ class KvService final : public v1::KvService::CallbackService {
     return StartTransaction(&serving_, context);
   }
 
-  grpc::ServerBidiReactor<v1::PipelineRequest, v1::PipelineResponse>* Pipeline(
-      grpc::CallbackServerContext* context) override {
+  PipelineReactor* Pipeline(grpc::CallbackServerContext* context) override {
     return StartPipeline(&serving_, context);
   }
 

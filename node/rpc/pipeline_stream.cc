@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <iterator>
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,48 +15,44 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "absl/types/span.h"
+#include "base/check.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "google/protobuf/arena.h"
 #include "gossip/marks/level.h"
 #include "node/calls/call_metrics.h"
 #include "node/calls/method.h"
 #include "node/rpc/grpc_consistency.h"
 #include "node/rpc/grpc_served_call.h"
-#include "node/rpc/operations.h"
+#include "node/rpc/pipeline_coding.h"
+#include "node/service/field_error.h"
 #include "node/service/group_run.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/open_streams.h"
 #include "node/threads/real_clock.h"
-#include "node/wire/wire_values.h"
 
 namespace slipstream::node {
 namespace {
 
-// A request's memory is kept for the next one, as long as it is no more than this each time that so
-// much was read into it: what many idle streams keep adds up.
-constexpr size_t kKeptRequestBytesMax = 128 << 10;
-
-void SetResultError(const absl::Status& status, v1::PipelineResponse::Result& message) {
-  message.set_code(static_cast<int>(status.code()));
-  message.set_message(std::string(status.message()));
-  message.set_reason(base::ReasonOf(status));
+// Hands `bytes` to gRPC without a copy.
+grpc::Slice SliceOf(std::string bytes) {
+  auto* const owned = new std::string(std::move(bytes));
+  return {owned->data(), owned->size(), [](void* text) { delete static_cast<std::string*>(text); },
+          owned};
 }
 
-void SetResults(std::vector<OperationResult> results, v1::PipelineResponse& response) {
-  response.mutable_results()->Reserve(static_cast<int>(results.size()));
-  for (OperationResult& result : results) {
-    v1::PipelineResponse::Result& message = *response.add_results();
-    if (!result.status.ok()) {
-      SetResultError(result.status, message);
-    } else if (result.is_absent) {
-      message.set_code(static_cast<int>(absl::StatusCode::kNotFound));
-      message.set_reason(std::string(base::kReasonKeyNotFound));
-    } else {
-      if (!result.value.empty()) message.set_value(std::move(result.value));
-      *message.mutable_version() = ToProto(result.version);
-    }
+// Returns the encoded `results`, of which those at the indexes `written` now have `error`.
+std::string WithError(const std::string& results, absl::Span<const size_t> written,
+                      const absl::Status& error) {
+  v1::PipelineResponse response;
+  SLIP_CHECK(response.ParseFromString(results));
+  for (const size_t index : written) {
+    v1::PipelineResponse::Result& result = *response.mutable_results(static_cast<int>(index));
+    result.set_code(static_cast<int>(error.code()));
+    result.set_message(std::string(error.message()));
+    result.set_reason(base::ReasonOf(error));
   }
+  return response.SerializeAsString();
 }
 
 // One stream. Thread-safe; destroys itself when gRPC is done with it, which is after Finish, which
@@ -64,9 +61,7 @@ void SetResults(std::vector<OperationResult> results, v1::PipelineResponse& resp
 // Reads and writes are started under the lock: gRPC reports their end on another stack, never from
 // inside the call. Finish is called after the lock is released, as the last thing that touches the
 // stream: its end may come at once, on another thread.
-class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,  //
-                                                            v1::PipelineResponse>,
-                             public DrainableStream {
+class PipelineStream final : public PipelineReactor, public DrainableStream {
  public:
   PipelineStream(const Serving* serving, grpc::CallbackServerContext* context)
       : serving_(*serving), call_(serving, context, Method::kPipeline) {}
@@ -103,10 +98,9 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
       writing_ = false;
       if (ok) {
         const Group& answered = *groups_.front();
-        serving_.records->metrics.Add(
-            Method::kPipeline,
-            {.duration = SteadyNow() - answered.began_at,
-             .operation_count = static_cast<uint64_t>(answered.response.results_size())});
+        serving_.records->metrics.Add(Method::kPipeline,
+                                      {.duration = SteadyNow() - answered.began_at,
+                                       .operation_count = answered.result_count});
         call_.ticket().RemoveBytes(groups_.front()->bytes);
         bytes_ -= groups_.front()->bytes;
         groups_.pop_front();
@@ -152,9 +146,10 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
   struct Group {
     Group(const Service* service, const GrpcServedCall* call) : consistency(service, call) {}
 
-    google::protobuf::Arena arena;  // Hundreds of small objects, which leave together.
-    v1::PipelineResponse& response =
-        *google::protobuf::Arena::CreateMessage<v1::PipelineResponse>(&arena);
+    v1::PipelineResponse response;  // Without its results,
+    std::string results;            // which are encoded at once.
+    uint64_t result_count = 0;
+    grpc::ByteBuffer encoded;  // Both, when it is durable.
     GrpcConsistency consistency;
     absl::optional<GroupRun> run;
     const absl::Duration began_at = SteadyNow();
@@ -162,18 +157,23 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
     bool durable = false;
   };
 
-  // A message is read into the memory of an earlier one.
+  // Its operations view its other parts, so it stays where it is.
   struct Request {
+    grpc::Slice bytes;
     v1::PipelineRequest message;
-    std::vector<Operation> operations;  // Of the message, until they are run.
-    size_t read_bytes = 0;              // As objects, about, since its memory was counted.
+    std::vector<Operation> operations;  // Until they are run.
   };
 
   // Finds the operations of the group that was read. An error ends the stream.
   absl::Status ReadOperations() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    const storage::Limits& limits = serving_.service->limits();
-    std::vector<Operation>& operations = next_request_.operations;
-    SLIP_ASSIGN_OR_RETURN(operations, OperationsOf(next_request_.message.operations(), limits));
+    next_request_ = std::make_unique<Request>();
+    auto& [bytes, message, operations] = *next_request_;
+    const grpc::Status dumped = buffer_.DumpToSingleSlice(&bytes);
+    buffer_.Clear();
+    if (!dumped.ok()) return InvalidField("message", dumped.error_message());
+    SLIP_ASSIGN_OR_RETURN(operations,
+                          ReadGroup({reinterpret_cast<const char*>(bytes.begin()), bytes.size()},
+                                    serving_.service->limits(), message));
     SLIP_RETURN_IF_ERROR(call_.Recheck(AccessFor(operations)));
     return GroupRun::Check(operations, *serving_.service, call_.grants());
   }
@@ -184,11 +184,8 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
     if (!has_next_) return false;
     has_next_ = false;
     running_ = status_.ok();
-    if (running_) {
-      std::swap(request_, next_request_);
-    } else {
-      Forget(next_request_);
-    }
+    if (running_) request_ = std::move(next_request_);
+    next_request_.reset();
     return running_;
   }
 
@@ -200,8 +197,8 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
     while (has_more) {
       auto group = std::make_unique<Group>(serving_.service, &call_);
       const absl::Status status =
-          group->consistency.Read(request_.message, Consistency::Use::kWrite);
-      GroupRun& run = group->run.emplace(&group->consistency, std::move(request_.operations));
+          group->consistency.Read(request_->message, Consistency::Use::kWrite);
+      GroupRun& run = group->run.emplace(&group->consistency, std::move(request_->operations));
       if (!status.ok()) {
         run.Refuse(status);
       } else if (!run.RunAtOnce()) {
@@ -232,10 +229,12 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
   // one in `request_` now.
   bool Place(std::unique_ptr<Group> group) {
     Group* const added = group.get();
-    group->response.set_id(request_.message.id());
-    SetResults(group->run->TakeResults(), group->response);
-    group->bytes = group->response.ByteSizeLong();
-    Forget(request_);
+    group->response.set_id(request_->message.id());
+    const std::vector<OperationResult> results = group->run->TakeResults();
+    group->results = EncodeResults(results);
+    group->result_count = results.size();
+    group->bytes = group->results.size();
+    request_.reset();
     bool has_more = false;
     {
       absl::MutexLock lock(&mutex_);
@@ -253,12 +252,11 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
     // Counted above, so that the stream is there until this has run.
     added->run->WhenReached([this, added](const absl::Status& reached) {
       const bool is_unknown = base::ReasonOf(reached) == gossip::kReasonOutcomeUnknown;
-      if (is_unknown) {
-        for (const size_t index : added->run->written()) {
-          SetResultError(reached, *added->response.mutable_results(static_cast<int>(index)));
-        }
-      }
+      if (is_unknown) added->results = WithError(added->results, added->run->written(), reached);
       added->consistency.Tell(added->response);
+      const grpc::Slice parts[] = {SliceOf(std::move(added->results)),
+                                   grpc::Slice(added->response.SerializeAsString())};
+      added->encoded = grpc::ByteBuffer(parts, std::size(parts));
       {
         absl::MutexLock lock(&mutex_);
         --undurable_count_;
@@ -269,17 +267,6 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
     });
     if (has_more) Advance();  // Reads on.
     return has_more;
-  }
-
-  // Gives back what a request holds that is done with, if that is much.
-  static void Forget(Request& request) {
-    const v1::PipelineRequest& message = request.message;
-    request.read_bytes +=
-        message.ByteSizeLong() + message.operations_size() * sizeof(v1::Operation);
-    if (request.read_bytes <= kKeptRequestBytesMax) return;
-    request.read_bytes = 0;
-    // This tells what was cleared and kept as well, but takes as long as to parse the message.
-    if (request.message.SpaceUsedLong() > kKeptRequestBytesMax) request = Request();
   }
 
   // Reads no more; the stream ends with `status` when all is answered. The first status stays.
@@ -301,12 +288,12 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
       absl::MutexLock lock(&mutex_);
       if (!writing_ && !broken_ && !groups_.empty() && groups_.front()->durable) {
         writing_ = true;
-        StartWrite(&groups_.front()->response);
+        StartWrite(&groups_.front()->encoded);
       }
       if (!reading_ && !has_next_ && !input_ended_ && groups_.size() < kPipelineGroupsMax &&
           bytes_ < kPipelineBytesMax) {
         reading_ = true;
-        StartRead(&next_request_.message);
+        StartRead(&buffer_);
       }
       const bool answered = broken_ ? undurable_count_ == 0 : groups_.empty();
       if (finished_ || !input_ended_ || running_ || writing_ || !answered) return;
@@ -318,14 +305,15 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
   }
 
   const Serving& serving_;
-  GrpcServedCall call_;   // Its ticket is used under the lock.
-  Request request_;       // Of the thread that runs it.
-  Request next_request_;  // Of gRPC while it is being read; else under the lock.
+  GrpcServedCall call_;               // Its ticket is used under the lock.
+  grpc::ByteBuffer buffer_;           // Of gRPC while it is being read.
+  std::unique_ptr<Request> request_;  // Of the thread that runs it.
 
   absl::Mutex mutex_;
   std::deque<std::unique_ptr<Group>> groups_ ABSL_GUARDED_BY(mutex_);  // Not answered, in order.
   size_t bytes_ ABSL_GUARDED_BY(mutex_) = 0;                           // Theirs.
   size_t undurable_count_ ABSL_GUARDED_BY(mutex_) = 0;                 // Of them.
+  std::unique_ptr<Request> next_request_ ABSL_GUARDED_BY(mutex_);
   bool reading_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_next_ ABSL_GUARDED_BY(mutex_) = false;  // A group was read, and waits to be run.
   bool running_ ABSL_GUARDED_BY(mutex_) = false;   // A group, until it has its place.
@@ -338,8 +326,7 @@ class PipelineStream final : public grpc::ServerBidiReactor<v1::PipelineRequest,
 
 }  // namespace
 
-grpc::ServerBidiReactor<v1::PipelineRequest, v1::PipelineResponse>* StartPipeline(
-    const Serving* serving, grpc::CallbackServerContext* context) {
+PipelineReactor* StartPipeline(const Serving* serving, grpc::CallbackServerContext* context) {
   auto* const stream = new PipelineStream(serving, context);
   stream->Start();
   return stream;

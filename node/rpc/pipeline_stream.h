@@ -6,9 +6,9 @@
 #include <cstddef>
 
 #include "grpcpp/server_context.h"
+#include "grpcpp/support/byte_buffer.h"
 #include "grpcpp/support/server_callback.h"
 #include "node/rpc/serving.h"
-#include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::node {
 
@@ -17,11 +17,13 @@ namespace slipstream::node {
 inline constexpr size_t kPipelineGroupsMax = 16;
 inline constexpr size_t kPipelineBytesMax = 8 << 20;
 
+// Its messages stay bytes: pipeline_coding.h.
+using PipelineReactor = grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>;
+
 // `serving` must outlive the call. A group that breaks a limit ends the stream with
 // INVALID_ARGUMENT (BATCH_SIZE) after the earlier ones were answered; the end of the node's life
 // ends it with UNAVAILABLE (DRAINING) likewise.
-grpc::ServerBidiReactor<v1::PipelineRequest, v1::PipelineResponse>* StartPipeline(
-    const Serving* serving, grpc::CallbackServerContext* context);
+PipelineReactor* StartPipeline(const Serving* serving, grpc::CallbackServerContext* context);
 
 }  // namespace slipstream::node
 

@@ -110,8 +110,8 @@ bool ChangeIndex::IsAskedFor(const ChangeQuery& query, base::ActorId own,
   return arrival != arrivals_.end() && arrival->second >= stamp;
 }
 
-absl::StatusOr<ChangePage> ChangeIndex::List(storage::Engine& engine,
-                                             const ChangeQuery& query) const {
+absl::StatusOr<ChangePage> ChangeIndex::List(storage::Engine& engine, const ChangeQuery& query,
+                                             size_t visited_max) const {
   const Stamp first = FirstUnknown(query.known);
   const base::ActorId own = engine.actor();
   const uint64_t effort = std::clamp<uint32_t>(query.effort, 1, kEffortMax);
@@ -119,7 +119,8 @@ absl::StatusOr<ChangePage> ChangeIndex::List(storage::Engine& engine,
   ChangePage page{.next = query.from};
   size_t visited_count = 0;
   const auto has_room = [&] {
-    return page.entries.size() < query.entries_max && visited_count < effort * kVisitedMax;
+    return page.entries.size() < query.entries_max &&
+           visited_count < std::min<size_t>(visited_max, effort * kVisitedMax);
   };
   do {
     const absl::optional<base::KeyRange> range = NextChanged(*page.next, first);

@@ -74,8 +74,8 @@ class ChangeIndex {
 
   // Lists the entries of `engine` that `query` asks for, whose `known` is expanded. The effort is
   // bounded, so a page may be empty before the end. Errors as Engine::VisitEntries.
-  absl::StatusOr<ChangePage> List(storage::Engine& engine, const ChangeQuery& query) const
-      ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::StatusOr<ChangePage> List(storage::Engine& engine, const ChangeQuery& query,
+                                  size_t visited_max = SIZE_MAX) const ABSL_LOCKS_EXCLUDED(mutex_);
 
   static constexpr size_t kCensusesMax = 128;
 

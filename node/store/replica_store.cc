@@ -28,7 +28,9 @@
 #include "node/store/restore_watch.h"
 #include "node/store/scope.h"
 #include "storage/engine.h"
+#include "storage/format/compression.h"
 #include "storage/format/identity.h"
+#include "storage/format/record.h"
 #include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
@@ -163,6 +165,49 @@ absl::StatusOr<storage::WriteResult> ReplicaStore::Apply(absl::Span<const storag
   for (const storage::Record& record : records) Publish(record);
   if (!result.ok()) return result;
   for (gossip::Fault& fault : faults) faults_.Add(std::move(fault));
+  return result;
+}
+
+// Whether `records` are of one actor, and beyond all that Apply holds them against: the marks, the
+// floor and a restore. If so, the ledger has noted them.
+bool ReplicaStore::AreNews(absl::Span<const storage::RecordView> records) {
+  base::Version first = records.front().version();
+  base::Version last = first;
+  for (const storage::RecordView& record : records) {
+    if (record.version().actor != first.actor) return false;
+    first.hlc = std::min(first.hlc, record.header.hlc);
+    last.hlc = std::max(last.hlc, record.header.hlc);
+  }
+  if (first.hlc <= floors_->heard_hlc() || restore_watch_->Watches(first.hlc)) return false;
+  return !ledger_.NoteHeld(first) && !ledger_.NoteHeld(last);
+}
+
+absl::StatusOr<storage::WriteResult> ReplicaStore::ApplyStored(
+    absl::Span<const storage::RecordView> records, storage::Atomicity atomicity, absl::Time now,
+    const absl::optional<Scope>& scope) {
+  if ((scope.has_value() && scope->floor.has_value()) || !AreNews(records)) {
+    std::vector<storage::Record> raw;
+    for (const storage::RecordView& record : records) {
+      SLIP_ASSIGN_OR_RETURN(raw.emplace_back(), storage::RawRecordOf(record));
+    }
+    return Apply(raw, atomicity, now, scope);
+  }
+  storage::NoteDiskWait("applying records");
+  absl::ReaderMutexLock lock(&applying_mutex_);
+  if (scope.has_value()) SLIP_RETURN_IF_ERROR(CheckScope(*scope));
+  changes_.NoteArriving({{.version = records.front().version()}});
+  absl::StatusOr<storage::WriteResult> result = engine_->ApplyStored(records, atomicity);
+  if (result.ok() && result->applied_count == 0) return result;
+  // After an error, too: some may have been applied.
+  for (const storage::RecordView& record : records) {
+    if (!feed_.Watches(record.key)) continue;
+    const absl::StatusOr<storage::Record> raw = storage::RawRecordOf(record);
+    if (raw.ok()) {
+      Publish(*raw);
+    } else if (result.ok()) {
+      result = raw.status();
+    }
+  }
   return result;
 }
 

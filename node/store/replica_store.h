@@ -112,6 +112,11 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
                                              storage::Atomicity atomicity, absl::Time now,
                                              const absl::optional<Scope>& scope = {})
       ABSL_LOCKS_EXCLUDED(applying_mutex_);
+  // The same as Engine::ApplyStored.
+  absl::StatusOr<storage::WriteResult> ApplyStored(absl::Span<const storage::RecordView> records,
+                                                   storage::Atomicity atomicity, absl::Time now,
+                                                   const absl::optional<Scope>& scope)
+      ABSL_LOCKS_EXCLUDED(applying_mutex_);
   // Of a stale node: takes out those of `key_ids` that are live, and at or below the floor of
   // `scope`. Returns how many. Keeps a copy of each first. Errors as Apply and the file system.
   absl::StatusOr<uint64_t> Discard(absl::Span<const base::KeyId> key_ids, absl::Time now,
@@ -138,6 +143,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   // Returns the stamp for a peer's Descent. What becomes visible from now on arrives in it or
   // later.
   Stamp BeginRepair() ABSL_LOCKS_EXCLUDED(applying_mutex_);
+  bool AreNews(absl::Span<const storage::RecordView> records);
   bool IsReplaced(const storage::Record& record);
 
   // As Step of LedgerKeeper, FloorKeeper, ClockTrust and RestoreWatch, and a step of reading the

@@ -49,6 +49,9 @@ class RestoreWatch {
                                              absl::Time now, Apply apply)
       ABSL_LOCKS_EXCLUDED(applying_mutex_, mutex_);
 
+  // Whether Watch has to see a record with that HLC.
+  bool Watches(base::Hlc hlc) const { return hlc < restored_hlc_.load(std::memory_order_relaxed); }
+
   // Saves the counts if they have changed, and ends the watch when its time has come. What fails on
   // the disk is tried again at the next step.
   void Step(absl::Time wall) ABSL_LOCKS_EXCLUDED(mutex_, step_mutex_);

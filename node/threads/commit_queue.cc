@@ -8,6 +8,7 @@
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "gossip/marks/disk_state.h"
+#include "node/threads/late_wakes.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
@@ -35,23 +36,45 @@ CommitQueue::CommitQueue(storage::Engine* engine, const CommitOptions& options, 
 }
 
 void CommitQueue::RunWhenDurable(storage::Lsn lsn, Answer answer, OnHang on_hang) {
+  if (!LateWakes::IsOn()) {
+    Enqueue({.lsn = lsn, .answer = std::move(answer), .on_hang = on_hang}, Flusher::kQueue);
+  } else if (Enqueue({.lsn = lsn, .answer = std::move(answer), .on_hang = on_hang},
+                     Flusher::kLater)) {
+    LateWakes::Run(this, [this] {
+      absl::MutexLock lock(&mutex_);
+      for (const Waiting& each : waiting_) wanted_lsn_ = std::max(wanted_lsn_, each.lsn);
+    });
+  }
+}
+
+void CommitQueue::FlushAndRun(storage::Lsn lsn, Answer answer, OnHang on_hang) {
+  if (Enqueue({.lsn = lsn, .answer = std::move(answer), .on_hang = on_hang}, Flusher::kCaller))
+    FlushTaken();
+}
+
+bool CommitQueue::Enqueue(Waiting waiting, Flusher flusher) {
+  const storage::Lsn lsn = waiting.lsn;
   absl::Status failure;
   // The answer speaks of what was seen in part.
   if (lsn == storage::kNeverDurable) failure = engine_->status();
   if (lsn > engine_->durable_lsn()) {
     absl::MutexLock lock(&mutex_);
     // Under the lock, so that either this sees the hang, or NoteHang sees the answer.
-    if (on_hang == OnHang::kRefuse && options_.disk != nullptr && options_.disk->hangs())
+    if (waiting.on_hang == OnHang::kRefuse && options_.disk != nullptr && options_.disk->hangs())
       failure = gossip::DiskHangsError();
     if (!failure_.ok()) failure = failure_;
     // It may have become durable meanwhile, and its flush delivered already.
     if (failure.ok() && lsn > engine_->durable_lsn()) {
-      waiting_.push_back({.lsn = lsn, .answer = std::move(answer), .on_hang = on_hang});
+      waiting_.push_back(std::move(waiting));
+      if (flusher == Flusher::kLater) return true;
       wanted_lsn_ = std::max(wanted_lsn_, lsn);
-      return;
+      if (flusher == Flusher::kQueue || under_way_count_ > 0) return false;
+      TakeFlush();
+      return true;
     }
   }
-  answer(failure);
+  waiting.answer(failure);
+  return false;
 }
 
 void CommitQueue::NoteHang() {

@@ -62,6 +62,10 @@ class CommitQueue {
   void RunWhenDurable(storage::Lsn lsn, Answer answer, OnHang on_hang = OnHang::kWait)
       ABSL_LOCKS_EXCLUDED(mutex_);
 
+  // The same for a thread that may wait for the disk, and has nothing else to do. Unless a flush is
+  // under way, it makes one itself, and may run other answers too.
+  void FlushAndRun(storage::Lsn lsn, Answer answer, OnHang on_hang) ABSL_LOCKS_EXCLUDED(mutex_);
+
   // To be called when CommitOptions::disk has found that the disk hangs.
   void NoteHang() ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -81,8 +85,13 @@ class CommitQueue {
     Answer answer;
     OnHang on_hang = OnHang::kWait;
     // Not OK: why a flush that goes on otherwise did not make it durable.
-    absl::Status refusal;
+    absl::Status refusal = {};
   };
+
+  // Who sees to the flush: a thread of the queue, at once or when LateWakes says so; or the caller.
+  enum class Flusher { kQueue, kLater, kCaller };
+  // Runs the answer, or lets it wait. Returns whether the caller has to do its part.
+  bool Enqueue(Waiting waiting, Flusher flusher) ABSL_LOCKS_EXCLUDED(mutex_);
 
   // A flush, in two steps: takes all that waits; makes it durable and sends off its answers.
   void TakeFlush() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

@@ -18,6 +18,7 @@
 #include "base/random.h"
 #include "base/testing/status_matchers.h"
 #include "gtest/gtest.h"
+#include "node/threads/late_wakes.h"
 #include "storage/engine.h"
 #include "storage/io/memory_file_system.h"
 
@@ -76,6 +77,43 @@ class CommitQueueTest : public ::testing::Test {
   absl::Notification failed_;
   std::unique_ptr<CommitQueue> queue_;
 };
+
+TEST_F(CommitQueueTest, ACallerThatMayWaitFlushesAndAnswersItself) {
+  OpenInUse({});
+  const storage::Lsn lsn = Put("a");
+  std::thread::id answerer;
+  const auto answer = [&answerer](const absl::Status& status) {
+    EXPECT_OK(status);
+    answerer = std::this_thread::get_id();
+  };
+  queue_->FlushAndRun(lsn, answer, CommitQueue::OnHang::kWait);
+  EXPECT_EQ(answerer, std::this_thread::get_id());
+  EXPECT_GE(engine_->durable_lsn(), lsn);
+}
+
+TEST_F(CommitQueueTest, TheAnswersOfARoundGetTheirFlushWhenItEnds) {
+  OpenInUse({});
+  absl::Notification answered;
+  {
+    const LateWakes round;
+    queue_->RunWhenDurable(Put("a"), [](const absl::Status& status) { EXPECT_OK(status); });
+    queue_->RunWhenDurable(Put("b"), [&answered](const absl::Status&) { answered.Notify(); });
+  }
+  answered.WaitForNotification();
+  EXPECT_EQ(engine_->durable_lsn(), engine_->appended_lsn());
+}
+
+TEST(LateWakesTest, AWakeWaitsForTheEndOfARoundIfThereIsOne) {
+  int count = 0;
+  LateWakes::Run(&count, [&count] { ++count; });
+  EXPECT_EQ(count, 1);
+  {
+    const LateWakes round;
+    LateWakes::Run(&count, [&count] { ++count; });
+    EXPECT_EQ(count, 1);
+  }
+  EXPECT_EQ(count, 2);
+}
 
 // Holds the first two writes to a file.
 class HeldWrites {

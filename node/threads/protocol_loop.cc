@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "node/messages/peer_messages.h"
 #include "node/replica/replica_types.h"
+#include "node/threads/late_wakes.h"
 #include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
@@ -21,10 +22,12 @@ ProtocolLoop::ProtocolLoop(Replica* replica, CommitQueue* commits, PeerTransport
 }
 
 void ProtocolLoop::Wake() {
-  if (wake_requested_.exchange(true, std::memory_order_acq_rel)) return;
-  absl::MutexLock lock(&mutex_);
-  woken_ = true;
-  changed_.Notify();
+  LateWakes::Run(this, [this] {
+    if (wake_requested_.exchange(true, std::memory_order_acq_rel)) return;
+    absl::MutexLock lock(&mutex_);
+    woken_ = true;
+    changed_.Notify();
+  });
 }
 
 void ProtocolLoop::SetPeers(std::vector<std::string> endpoints) {

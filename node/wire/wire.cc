@@ -18,6 +18,7 @@
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/token.h"
 #include "node/messages/peer_messages.h"
+#include "node/record/record_check.h"
 #include "storage/options.h"
 
 namespace slipstream::node {
@@ -56,6 +57,7 @@ v1::NodeSummary SummaryToProto(NodeSummary summary) {
   message.set_cluster_id(summary.cluster_id);
   message.set_certificate_name(std::move(summary.machine.certificate));
   message.set_redis_rules_crc(summary.redis_rules_crc);
+  message.set_stored_form(summary.stored_form);
   message.set_is_name_given(!summary.machine.node.empty());
   message.set_clock_ms(summary.clock_ms);
   message.set_trusts_clock(summary.trusts_clock);
@@ -88,6 +90,7 @@ absl::StatusOr<NodeSummary> SummaryFromProto(v1::NodeSummary message) {
   summary.actor = base::ActorId{message.actor()};
   summary.name = std::move(*message.mutable_name());
   summary.redis_rules_crc = message.redis_rules_crc();
+  summary.stored_form = message.stored_form();
   summary.machine = {message.certificate_name(), message.is_name_given() ? summary.name : ""};
   summary.key_count = message.key_count();
   summary.expired_count = std::min(message.expired_count(), message.key_count());
@@ -216,6 +219,16 @@ v1::PushRecordsRequest StretchToProto(const gossip::Stretch& stretch) {
   return message;
 }
 
+// Compressed records may be more than their message.
+absl::Status CheckUnpackedSize(const RecordGroups& groups) {
+  size_t bytes = 0;
+  for (size_t index = 0; index < groups.size(); ++index)
+    bytes += groups[index].message_bytes - groups[index].record_count * kRecordOverheadBytes;
+  if (bytes <= kPeerMessageBytesMax) return absl::OkStatus();
+  return InvalidField("groups",
+                      absl::StrCat(bytes, " raw bytes, of at most ", kPeerMessageBytesMax));
+}
+
 // Takes the groups over as they are. Protobuf reads the fields behind them. It reads the whole of
 // a push that another encoder has laid out otherwise, and of one to be refused, to name the field.
 absl::StatusOr<PeerRequest> DecodePush(absl::string_view bytes) {
@@ -229,6 +242,7 @@ absl::StatusOr<PeerRequest> DecodePush(absl::string_view bytes) {
   if (!request.ok() || !std::get<PushRecordsRequest>(*request).groups.empty()) {
     return Decode<v1::PushRecordsRequest, PeerRequest>(bytes);
   }
+  SLIP_RETURN_IF_ERROR(CheckUnpackedSize(groups));
   std::get<PushRecordsRequest>(*request).groups = std::move(groups);
   return request;
 }
@@ -371,6 +385,10 @@ v1::PushRecordsRequest ToProto(const PushRecordsRequest& request) {
   v1::PushRecordsRequest message = StretchToProto(request.stretch);
   for (size_t index = 0; index < request.groups.size(); ++index) {
     v1::RecordGroup& group = *message.add_groups();
+    if (request.groups[index].form != RecordGroups::Form::kPlain) {
+      group.set_stored(std::string(request.groups.StoredAt(index)));
+      continue;
+    }
     for (storage::Record& record : request.groups.Unpack(index)) {
       *group.add_records() = ToProto(std::move(record));
     }
@@ -383,13 +401,22 @@ absl::StatusOr<PushRecordsRequest> FromProto(v1::PushRecordsRequest message) {
   const auto take_group =
       [](v1::RecordGroup& group) -> absl::StatusOr<std::vector<storage::Record>> {
     std::vector<storage::Record> records;
+    if (!group.stored().empty()) {
+      if (!group.records().empty()) return InvalidField("records", "must not be beside stored");
+      SLIP_RETURN_IF_ERROR(CheckStored(group.stored()));
+      return records;
+    }
     if (group.records().empty()) return InvalidField("records", "must not be empty");
     SLIP_RETURN_IF_ERROR(ConvertElements("records", *group.mutable_records(), TakeRecord, records));
     return records;
   };
   std::vector<std::vector<storage::Record>> groups;
   SLIP_RETURN_IF_ERROR(ConvertElements("groups", *message.mutable_groups(), take_group, groups));
-  for (const std::vector<storage::Record>& group : groups) request.groups.Add(group);
+  for (int index = 0; index < message.groups_size(); ++index) {
+    const std::string& stored = message.groups(index).stored();
+    stored.empty() ? request.groups.Add(groups[index]) : request.groups.AddStored(stored);
+  }
+  SLIP_RETURN_IF_ERROR(CheckUnpackedSize(request.groups));
   const base::Version through = FromProto(message.through());
   request.stretch = {.actor = through.actor, .after = message.after(), .through = through.hlc};
   SLIP_ASSIGN_OR_RETURN(request.stretch.base, TokenFromBytes("base", message.base()));

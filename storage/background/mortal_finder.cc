@@ -166,7 +166,7 @@ absl::StatusOr<MortalLook> MortalFinder::Look(const base::KeyId& first, uint64_t
     KeyDir::Exclusive locked(&keydir_, StripeOf(first.shard()));
     const KeyDir::Shard& shard = locked.shard(first.shard());
     if (shard.complete) return shard.table.VisitMortals(first, until_ms, visit);
-    item_count = shard.table.mortal_count();
+    item_count = shard.table.mortal_count() == 0 ? 0 : shard.table.entry_count();
   }
   for (const auto& run : runs) {
     due_times_[run->number()].resize(run->page_count());

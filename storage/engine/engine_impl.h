@@ -39,6 +39,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
                                            WriteStream& stream, absl::Time now) override;
   void RollBackStream(WriteStream& stream) override;
   absl::StatusOr<WriteResult> Apply(absl::Span<const Record>, Atomicity, absl::Time now) override;
+  absl::StatusOr<WriteResult> ApplyStored(absl::Span<const RecordView>, Atomicity) override;
   absl::StatusOr<WriteResult> Fill(absl::Span<const Record> records, absl::Time now) override;
   absl::StatusOr<ReadResult> Get(absl::string_view key, absl::Time now) override;
   absl::optional<ReadResult> GetInMemory(absl::string_view key, absl::Time now) override;
@@ -98,7 +99,6 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::Status Restore(const RecoveredRecord& recovered);
   absl::Status NotifyAll();
   // Writing; engine_write.cc.
-  absl::Status CheckRecords(absl::Span<const Record> records, Atomicity atomicity) const;
   absl::StatusOr<WriteResult> WriteIf(const Guard& guard, absl::Span<const Mutation> mutations,
                                       Atomicity atomicity, absl::Time now);
   absl::StatusOr<AppendPurpose> MakeRoom(const RecordBatch& batch, uint64_t payload_bytes);
@@ -106,7 +106,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::StatusOr<bool> MayUseRoomOfDeletes(const RecordBatch& batch);
   absl::StatusOr<Lsn> AppendNew(RecordBatch&, AppendPurpose, absl::Time now, const HlcRange& within,
                                 KeyDir::Exclusive&);
-  absl::StatusOr<WriteResult> TakeOver(absl::Span<const Record> records, Atomicity, Intake);
+  absl::StatusOr<WriteResult> ApplyOffered(const RecordBatch& offered, Atomicity, Intake);
   absl::StatusOr<Lsn> ApplyBatch(const RecordBatch&, Atomicity, Intake, size_t& applied_count);
   // Streams; engine_stream.cc.
   absl::Status StreamBatch(RecordBatch& batch, WriteStream& stream);

@@ -171,7 +171,12 @@ EngineImpl::EngineImpl(FileSystem* fs, absl::string_view directory, const Option
       key_indexer_(fs, directory, options, &keydir_),
       cold_search_(fs, &keydir_, &sorted_log_,
                    kSearchBytesPerStepByte * options.compaction_step_bytes),
-      slack_(options.compaction_slack_segments * options.segment_bytes) {}
+      slack_(options.compaction_slack_segments * options.segment_bytes) {
+  // Far below the limit, and not under a small one, where 2 MiB count.
+  constexpr uint64_t kSmallLimitBytes = 256 << 20;
+  const uint64_t limit = options.memory_limit_bytes == 0 ? UINT64_MAX : options.memory_limit_bytes;
+  if (limit > kSmallLimitBytes) keydir_.AllowHugePages(limit / 2);
+}
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Open(FileSystem* fs, absl::string_view directory,
                                                      const Options& options, base::Random* rng,

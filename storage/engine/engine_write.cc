@@ -153,33 +153,73 @@ void KeepWritten(absl::Span<const Mutation> mutations, const RecordBatch& batch,
 // The same for what peers have put, so that a standby is warm when the clients come to it.
 void KeepApplied(const RecordBatch& offered, KeyDir::Exclusive& locked, ValueCache& value_cache) {
   for (size_t i = 0; i < offered.to_keep.size(); ++i) {
-    const Record& record = offered.to_keep[i];
-    if (record.tombstone || record.dropped_digest.has_value()) continue;
+    const PendingRecord& record = offered.records[i];
+    if (!HasValue(record.header)) continue;
+    const base::Version version = VersionOf(record.header);
     const base::KeyId& key_id = offered.key_ids[i];
     const absl::optional<LocatedEntry> held = locked.shard(key_id.shard()).table.Find(key_id);
-    if (!held.has_value() || held->damaged || held->entry.version != record.version ||
+    if (!held.has_value() || held->damaged || held->entry.version != version ||
         held->entry.tombstone || held->entry.value_dropped)
       continue;
     value_cache.InsertWritten(key_id, record.key,
-                              {.version = record.version,
-                               .expires_at_ms = record.expires_at_ms,
+                              {.version = version,
+                               .expires_at_ms = record.header.expires_at_ms,
                                .location = held->location},
-                              record.value);
+                              offered.to_keep[i]);
   }
 }
 
-// Returns what is to be stored of a record that a peer handed over.
-PendingRecord PendingOf(const Record& record) {
-  PendingRecord pending = MakePending(record.tombstone, record.key, record.value);
-  pending.header.hlc = record.version.hlc;
-  pending.header.actor = static_cast<uint64_t>(record.version.actor);
-  pending.header.sequence = record.sequence;
-  pending.header.expires_at_ms = record.expires_at_ms;
-  if (record.dropped_digest.has_value()) {
-    pending.header.value_digest = *record.dropped_digest;
-    DropValue(pending.header);
+absl::Status CheckRecord(const Record& record) {
+  SLIP_RETURN_IF_ERROR(CheckKeySize(record.key, kKeyBytesCeiling));
+  SLIP_RETURN_IF_ERROR(CheckValueSize(record.value, record.tombstone, kValueBytesCeiling));
+  if (record.version.hlc == 0 || record.version.hlc > kHlcCeiling || record.sequence == 0 ||
+      record.sequence > kSequenceCeiling) {
+    return Refuse(absl::StrFormat("record of version %s and sequence %d",
+                                  base::ToString(record.version), record.sequence),
+                  base::kReasonMessageInvalid);
   }
-  return pending;
+  if (HasSoundDigest(record)) return absl::OkStatus();
+  return Refuse("record of a dropped value that is a tombstone, has a value or never expires",
+                base::kReasonMessageInvalid);
+}
+
+size_t RawBytesOf(const Record& record) { return record.key.size() + record.value.size(); }
+size_t RawBytesOf(const RecordView& record) { return record.key.size() + record.header.raw_bytes; }
+
+// Checks that a segment with `room` bytes holds each of `records`, or all of an atomic batch.
+template <typename AnyRecord>
+absl::Status CheckRoom(absl::Span<const AnyRecord> records, Atomicity atomicity, uint64_t room) {
+  BatchSize size{.operations = records.size()};
+  for (const AnyRecord& record : records) {
+    size.bytes += RawBytesOf(record);
+    // With a segment smaller than the ceilings ask for, a record may not fit at all.
+    if (const uint64_t bytes = kRecordHeaderBytes + RawBytesOf(record); bytes > room) {
+      return Refuse(
+          absl::StrFormat("record of %d bytes, more than the %d that a segment holds", bytes, room),
+          base::kReasonValueSize);
+    }
+  }
+  if (atomicity == Atomicity::kEach) return absl::OkStatus();
+  const uint64_t overhead = (size.operations + 1) * kRecordHeaderBytes;
+  return CheckBatchSize(size, {.operations = kBatchOperationsCeiling,
+                               .bytes = std::min<uint64_t>(kBatchBytesCeiling,
+                                                           room > overhead ? room - overhead : 0)});
+}
+
+absl::Status CheckRecords(absl::Span<const Record> records, Atomicity atomicity, uint64_t room) {
+  for (const Record& record : records) SLIP_RETURN_IF_ERROR(CheckRecord(record));
+  return CheckRoom(records, atomicity, room);
+}
+
+RecordBatch Offer(absl::Span<const Record> records, Compression policy, const ValueCache& cache) {
+  const bool keeps = cache.is_on() && records.size() < kBulkMutationsMin;
+  RecordBatch offered;
+  offered.Reserve(records.size());
+  for (const Record& record : records) {
+    offered.AddRaw(record, policy);
+    if (keeps) offered.to_keep.push_back(record.value);
+  }
+  return offered;
 }
 
 // A dot of `actor`, this node's own, that comes back from a replica is never given again.
@@ -201,6 +241,7 @@ RecordBatch Choose(const RecordBatch& offered, const Floor& floor, Intake intake
   // A record that overrides must not do so to a newer one of the same batch.
   absl::flat_hash_map<absl::string_view, LocatedEntry> chosen;
   RecordBatch batch;
+  batch.Reserve(offered.key_ids.size());
   for (size_t i = 0; i < offered.key_ids.size(); ++i) {
     PrefetchAhead(offered, i, locked);
     PendingRecord record = offered.records[i];
@@ -212,6 +253,7 @@ RecordBatch Choose(const RecordBatch& offered, const Floor& floor, Intake intake
       const auto held = earlier == chosen.end() ? table.Find(key_id) : earlier->second;
       if (!TakesBelowFloor(entry, held, floor, intake)) continue;
       record.header.flags |= kRecordFlagOverrides;
+      record.header.crc32c = 0;
     } else if (!table.WouldTake(key_id, entry.version)) {
       continue;
     }
@@ -269,6 +311,7 @@ absl::StatusOr<WriteResult> EngineImpl::WriteIf(const Guard& guard,
   WriteResult result;
   if (mutations.empty()) return result;
   RecordBatch batch;
+  batch.Reserve(mutations.size());
   for (const Mutation& mutation : mutations) {
     const bool deletes = mutation.kind == Mutation::Kind::kDelete;
     PendingRecord pending = MakePending(deletes, mutation.key, mutation.value);
@@ -299,6 +342,9 @@ absl::StatusOr<WriteResult> EngineImpl::WriteIf(const Guard& guard,
   }
   result.applied_count = mutations.size();
   result.bytes = batch.payload_bytes;
+  if (returns_stored() && !batch.spans_frames) result.stored = batch.Stored();
+  result.versions.reserve(mutations.size());
+  result.sequences.reserve(mutations.size());
   for (size_t i = 0; i < mutations.size(); ++i) {
     result.versions.push_back(VersionOf(batch.records[i].header));
     result.sequences.push_back(batch.records[i].header.sequence);
@@ -392,10 +438,11 @@ absl::StatusOr<Lsn> EngineImpl::AppendNew(RecordBatch& batch, AppendPurpose purp
     // What Publish searches comes from memory while the log is appended to.
     value_cache_.Prefetch(key_id);
   }
+  const base::Hlc first_hlc = clock_.Next(now, batch.key_ids.size());
   for (size_t i = 0; i < batch.key_ids.size(); ++i) {
     PrefetchAhead(batch, i, locked);
     PendingRecord& record = batch.records[i];
-    record.header.hlc = clock_.Next(now);
+    record.header.hlc = first_hlc + i;
     record.header.actor = identity_.actor;
     record.header.sequence = ++locked.shard(batch.key_ids[i].shard()).last_sequence;
     SetCrc(record);
@@ -454,68 +501,45 @@ void EngineImpl::Publish(const RecordBatch& batch, KeyDir::Exclusive& locked) {
   counts_.stored_value_bytes.fetch_add(stored_bytes, std::memory_order_relaxed);
 }
 
-absl::Status EngineImpl::CheckRecords(absl::Span<const Record> records, Atomicity atomicity) const {
-  BatchSize size{.operations = records.size()};
-  for (const Record& record : records) {
-    SLIP_RETURN_IF_ERROR(CheckKeySize(record.key, kKeyBytesCeiling));
-    SLIP_RETURN_IF_ERROR(CheckValueSize(record.value, record.tombstone, kValueBytesCeiling));
-    if (record.version.hlc == 0 || record.version.hlc > kHlcCeiling || record.sequence == 0 ||
-        record.sequence > kSequenceCeiling) {
-      return Refuse(absl::StrFormat("record of version %s and sequence %d",
-                                    base::ToString(record.version), record.sequence),
-                    base::kReasonMessageInvalid);
-    }
-    if (!HasSoundDigest(record)) {
-      return Refuse("record of a dropped value that is a tombstone, has a value or never expires",
-                    base::kReasonMessageInvalid);
-    }
-    size.bytes += record.key.size() + record.value.size();
-    // With a segment smaller than the ceilings ask for, a record may not fit at all.
-    const uint64_t record_bytes = kRecordHeaderBytes + record.key.size() + record.value.size();
-    if (record_bytes > log_->payload_bytes_max()) {
-      return Refuse(absl::StrFormat("record of %d bytes, more than the %d that a segment holds",
-                                    record_bytes, log_->payload_bytes_max()),
-                    base::kReasonValueSize);
-    }
-  }
-  if (atomicity == Atomicity::kEach) return absl::OkStatus();
-  const uint64_t overhead = (size.operations + 1) * kRecordHeaderBytes;
-  const uint64_t room = log_->payload_bytes_max();
-  return CheckBatchSize(size, {.operations = kBatchOperationsCeiling,
-                               .bytes = std::min<uint64_t>(kBatchBytesCeiling,
-                                                           room > overhead ? room - overhead : 0)});
-}
-
 absl::StatusOr<WriteResult> EngineImpl::Apply(absl::Span<const Record> records, Atomicity atomicity,
                                               absl::Time) {
-  return TakeOver(records, atomicity, Intake::kApply);
+  SLIP_RETURN_IF_ERROR(CheckRecords(records, atomicity, log_->payload_bytes_max()));
+  return ApplyOffered(Offer(records, options_.compression, value_cache_), atomicity,
+                      Intake::kApply);
 }
 
 absl::StatusOr<WriteResult> EngineImpl::Fill(absl::Span<const Record> records, absl::Time) {
-  return TakeOver(records, Atomicity::kEach, Intake::kFill);
+  SLIP_RETURN_IF_ERROR(CheckRecords(records, Atomicity::kEach, log_->payload_bytes_max()));
+  return ApplyOffered(Offer(records, options_.compression, value_cache_), Atomicity::kEach,
+                      Intake::kFill);
 }
 
-absl::StatusOr<WriteResult> EngineImpl::TakeOver(absl::Span<const Record> records,
-                                                 Atomicity atomicity, Intake intake) {
-  SLIP_RETURN_IF_ERROR(CheckRecords(records, atomicity));
-  for (const Record& record : records) clock_.Observe(record.version.hlc);
-  // Records that need not become visible together go a frame at a time.
-  const uint64_t chunk_bytes_max =
+absl::StatusOr<WriteResult> EngineImpl::ApplyStored(absl::Span<const RecordView> records,
+                                                    Atomicity atomicity) {
+  SLIP_RETURN_IF_ERROR(CheckRoom(records, atomicity, log_->payload_bytes_max()));
+  RecordBatch offered;
+  offered.Reserve(records.size());
+  for (const RecordView& record : records) offered.AddStored(record);
+  if (value_cache_.is_on() && records.size() < kBulkMutationsMin)
+    SLIP_RETURN_IF_ERROR(offered.KeepStored());
+  return ApplyOffered(offered, atomicity, Intake::kApply);
+}
+
+// Records that need not become visible together go a frame at a time.
+absl::StatusOr<WriteResult> EngineImpl::ApplyOffered(const RecordBatch& offered,
+                                                     Atomicity atomicity, Intake intake) {
+  base::Hlc last_hlc = 0;
+  for (const PendingRecord& record : offered.records)
+    last_hlc = std::max(last_hlc, record.header.hlc);
+  clock_.Observe(last_hlc);
+  const uint64_t part_bytes_max =
       std::min<uint64_t>(options_.frame_bytes_target, log_->payload_bytes_max());
+  const bool is_whole = atomicity == Atomicity::kAll || offered.payload_bytes <= part_bytes_max;
   WriteResult result;
-  for (size_t next = 0; next < records.size();) {
-    RecordBatch batch;
-    for (; next < records.size(); ++next) {
-      const Record& record = records[next];
-      PendingRecord pending = PendingOf(record);
-      batch.Compress(pending, options_.compression);
-      const bool full =
-          !batch.records.empty() && batch.payload_bytes + pending.bytes() > chunk_bytes_max;
-      if (atomicity == Atomicity::kEach && full) break;
-      batch.Add(pending, base::KeyIdOf(record.key));
-    }
-    if (value_cache_.is_on() && records.size() < kBulkMutationsMin)
-      batch.to_keep = records.first(next).last(batch.records.size());
+  for (size_t next = 0; next < offered.records.size();) {
+    const RecordBatch part = is_whole ? RecordBatch() : offered.Part(next, part_bytes_max);
+    const RecordBatch& batch = is_whole ? offered : part;
+    next += batch.records.size();
     SLIP_ASSIGN_OR_RETURN(const Lsn lsn,
                           ApplyBatch(batch, atomicity, intake, result.applied_count));
     if (lsn != 0) result.lsn = lsn;
@@ -547,7 +571,10 @@ absl::StatusOr<Lsn> EngineImpl::ApplyBatch(const RecordBatch& offered, Atomicity
     if (atomicity == Atomicity::kAll && batch.records.size() > 1)
       batch.AddCommit(counts_.NextTxId());
     for (const base::KeyId& key_id : batch.key_ids) value_cache_.Prefetch(key_id);
-    for (PendingRecord& record : batch.records) SetCrc(record);
+    // A record that is stored as it came keeps the checksum of its writer.
+    for (PendingRecord& record : batch.records) {
+      if (record.header.crc32c == 0) SetCrc(record);
+    }
     SLIP_RETURN_IF_ERROR(AdmitAll(batch, locked, hot_));
     SLIP_ASSIGN_OR_RETURN(const Lsn lsn, log_->TryAppend(absl::MakeSpan(batch.records), purpose));
     if (lsn == 0) continue;

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_format.h"
 #include "base/digest.h"
+#include "base/status_macros.h"
 #include "storage/ceilings.h"
 
 namespace slipstream::storage {
@@ -167,6 +168,20 @@ absl::StatusOr<std::string> DecompressValue(const RecordHeader& header, absl::st
         absl::StrFormat("value decodes to %d other bytes than its digest tells", raw.size()));
   }
   return raw;
+}
+
+absl::StatusOr<Record> RawRecordOf(const RecordView& stored) {
+  const RecordHeader& header = stored.header;
+  Record record{.key = std::string(stored.key),
+                .version = stored.version(),
+                .sequence = header.sequence,
+                .expires_at_ms = header.expires_at_ms,
+                .tombstone = header.type == RecordType::kDelete};
+  if (HasDroppedValue(header)) record.dropped_digest = header.value_digest;
+  if (HasValue(header)) {
+    SLIP_ASSIGN_OR_RETURN(record.value, DecompressValue(header, stored.value));
+  }
+  return record;
 }
 
 }  // namespace slipstream::storage

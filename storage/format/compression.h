@@ -1,8 +1,8 @@
 // Compression: the stored form of a value, and the way back.
 //
 // The only place that knows LZ4 and zstd. A record says which codec made its stored bytes, so a
-// store may hold values of all codecs, whatever the policy is now. Digests, limits and what goes to
-// peers are about the raw value; a record's checksum is about the stored bytes. Layout:
+// store may hold values of all codecs, whatever the policy is now. Digests and limits
+// are about the raw value; a record's checksum is about the stored bytes. Layout:
 // docs/internals/storage_format.md.
 #ifndef SLIPSTREAM_STORAGE_FORMAT_COMPRESSION_H_
 #define SLIPSTREAM_STORAGE_FORMAT_COMPRESSION_H_
@@ -41,6 +41,9 @@ StoredValue CompressValue(absl::string_view raw, Compression policy);
 // bytes are no valid encoding, give another number of bytes than raw_bytes, or others than
 // value_digest tells.
 absl::StatusOr<std::string> DecompressValue(const RecordHeader& header, absl::string_view stored);
+
+// Returns the change that `stored` is, with its raw value. Errors as DecompressValue.
+absl::StatusOr<Record> RawRecordOf(const RecordView& stored);
 
 }  // namespace slipstream::storage
 

@@ -153,16 +153,21 @@ size_t ClaimedRecordBytes(absl::string_view bytes) {
   return claimed <= bytes.size() ? static_cast<size_t>(claimed) : 0;
 }
 
-absl::StatusOr<RecordView> DecodeRecord(absl::string_view bytes) {
-  const size_t record_bytes = ClaimedRecordBytes(bytes);
-  if (record_bytes == 0) {
-    return absl::DataLossError(absl::StrFormat("record cut short at %d bytes", bytes.size()));
-  }
+RecordView ViewRecord(absl::string_view bytes) {
   RecordView record;
   std::memcpy(&record.header, bytes.data(), sizeof(record.header));
   record.key = bytes.substr(kRecordHeaderBytes, record.header.key_bytes);
   record.value =
       bytes.substr(kRecordHeaderBytes + record.header.key_bytes, record.header.stored_bytes);
+  return record;
+}
+
+absl::StatusOr<RecordView> DecodeRecord(absl::string_view bytes) {
+  const size_t record_bytes = ClaimedRecordBytes(bytes);
+  if (record_bytes == 0) {
+    return absl::DataLossError(absl::StrFormat("record cut short at %d bytes", bytes.size()));
+  }
+  const RecordView record = ViewRecord(bytes);
   const uint32_t crc = base::Crc32c(bytes.substr(kRecordCrcBytes, record_bytes - kRecordCrcBytes));
   if (crc != record.header.crc32c) {
     return absl::DataLossError(

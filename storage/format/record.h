@@ -115,6 +115,9 @@ uint32_t RecordCrc(const RecordHeader& header, absl::string_view key, absl::stri
 // which field is wrong, if it is cut short, fails its checksum or holds what no writer writes.
 absl::StatusOr<RecordView> DecodeRecord(absl::string_view bytes);
 
+// The same without any check, for bytes that this process has encoded or has decoded before.
+RecordView ViewRecord(absl::string_view bytes);
+
 // Returns how many bytes the record at the start of `bytes` says it has, without any other check; 0
 // if `bytes` is too short to say or to hold as many.
 size_t ClaimedRecordBytes(absl::string_view bytes);

@@ -59,6 +59,11 @@ class File {
   // caller must stop.
   virtual absl::Status WriteDurably(uint64_t offset, absl::string_view bytes) = 0;
 
+  // Gives an empty file `bytes` of space that reads as zeros, durably, without writing them. The
+  // first sync of each part then costs more. UNIMPLEMENTED where that is not known to be sound, and
+  // else as Write and SyncData.
+  virtual absl::Status Reserve(uint64_t /*bytes*/) { return absl::UnimplementedError(""); }
+
   // Returns the file's length in bytes.
   virtual absl::StatusOr<uint64_t> Size() const = 0;
 

@@ -239,6 +239,17 @@ class PosixFile : public File {
     return absl::IsResourceExhausted(synced) ? absl::UnavailableError(synced.message()) : synced;
   }
 
+  absl::Status Reserve(uint64_t bytes) override {
+    // On these two file systems a synced write also syncs the mark that its blocks are in use.
+    if (!heeds_dsync_) return File::Reserve(bytes);
+    NoteDiskWait(path_);
+    while (::fallocate(descriptor_.get(), /*mode=*/0, 0, static_cast<off_t>(bytes)) != 0) {
+      if (errno == EOPNOTSUPP || errno == ENOSYS) return File::Reserve(bytes);
+      if (errno != EINTR) return Failure(errno, "fallocate");
+    }
+    return SyncData();
+  }
+
   absl::StatusOr<uint64_t> Size() const override {
     struct stat found;
     if (::fstat(descriptor_.get(), &found) != 0) return ErrnoToStatus(errno, "fstat", path_);

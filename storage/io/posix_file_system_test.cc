@@ -69,6 +69,22 @@ TEST_F(PosixFileSystemTest, ReadsWhatWasWritten) {
       StatusIs(absl::StatusCode::kOutOfRange, HasSubstr("6 bytes at 4096, but it ends at 4101")));
 }
 
+TEST_F(PosixFileSystemTest, ReservedSpaceReadsAsZerosAroundWhatIsWritten) {
+  ASSERT_OK_AND_ASSIGN(const std::unique_ptr<File> file, fs_.Open(Path("f"), OpenMode::kCreate));
+  const absl::Status reserved = file->Reserve(8192);
+  // Another file system than ext4 or XFS leaves the file as it was.
+  if (absl::IsUnimplemented(reserved)) {
+    EXPECT_THAT(file->Size(), base::testing::IsOkAndHolds(0u));
+    return;
+  }
+  ASSERT_OK(reserved);
+  ASSERT_OK(file->WriteDurably(4096, "hello"));
+  EXPECT_THAT(file->Size(), base::testing::IsOkAndHolds(8192u));
+  std::string bytes(8192, 'x');
+  ASSERT_OK(file->Read(0, bytes.size(), bytes.data()));
+  EXPECT_EQ(bytes, std::string(8192, '\0').replace(4096, 5, "hello"));
+}
+
 TEST_F(PosixFileSystemTest, ALockKnowsWhetherItsDirectoryIsStillThere) {
   ASSERT_OK(fs_.CreateDirectory(Path("data")));
   ASSERT_OK_AND_ASSIGN(const std::unique_ptr<DirectoryLock> lock, fs_.LockDirectory(Path("data")));

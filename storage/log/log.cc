@@ -383,10 +383,12 @@ absl::StatusOr<std::unique_ptr<LogSegment>> Log::MakeSegment(uint64_t bytes) {
   auto segment = std::make_unique<LogSegment>();
   segment->number = next_segment_number_;
   segment->bytes = bytes;
+  const ZeroWrites zero_writes =
+      counts_.HaveFramesBeenLong() ? ZeroWrites::kNone : options_.zero_writes;
   absl::StatusOr<std::unique_ptr<File>> file =
-      CreateSegment(fs_, directory_, segment->number, segment->bytes, options_.zero_writes);
+      CreateSegment(fs_, directory_, segment->number, segment->bytes, zero_writes);
   if (IsShortOfDescriptors(file.status()) && used_.GiveUpDescriptors()) {
-    file = CreateSegment(fs_, directory_, segment->number, segment->bytes, options_.zero_writes);
+    file = CreateSegment(fs_, directory_, segment->number, segment->bytes, zero_writes);
   }
   if (IsShortOfDescriptors(file.status())) return file.status();
   if (IsDiskFull(file.status())) {

@@ -9,6 +9,8 @@
 #define SLIPSTREAM_STORAGE_MEMORY_CHUNK_ARENA_H_
 
 #include <cstddef>
+#include <cstdint>
+#include <set>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -26,6 +28,10 @@ class ChunkArena {
   ChunkArena(const ChunkArena&) = delete;
   ChunkArena& operator=(const ChunkArena&) = delete;
 
+  // Lets the first `bytes` of it have huge pages, but for the very first few MiB. These save the
+  // processor many misses, but come 2 MiB at a time. None at first.
+  void AllowHugePages(uint64_t bytes);
+
   // Returns kChunkBytes bytes, aligned to a page, their content undefined. They are the caller's
   // until Free, which must come before the arena's end.
   char* Allocate();
@@ -40,6 +46,8 @@ class ChunkArena {
   const bool gives_back_;
   absl::Mutex mutex_;
   std::vector<char*> regions_ ABSL_GUARDED_BY(mutex_);
+  uint64_t huge_bytes_max_ ABSL_GUARDED_BY(mutex_) = 0;
+  std::set<char*> huge_regions_ ABSL_GUARDED_BY(mutex_);  // No chunk of these has gone back.
   // Free chunks: those whose pages are there, and those whose pages went back.
   std::vector<char*> warm_ ABSL_GUARDED_BY(mutex_);
   std::vector<char*> cold_ ABSL_GUARDED_BY(mutex_);

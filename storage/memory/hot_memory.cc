@@ -6,13 +6,13 @@ namespace slipstream::storage {
 namespace {
 
 // Buckets that a sweep takes of each shard, and shards.
-constexpr size_t kBucketsPerSweep = 16;
+constexpr size_t kBucketsPerSweep = 64;
 constexpr int kShardsPerSweep = 32;
 // Beyond the budget by this part of it and so many bytes, writers help before they go on.
 constexpr uint64_t kHardDivisor = 20;
 constexpr uint64_t kHardBytes = 16 << 10;
 // What an entry takes in memory, about.
-constexpr uint64_t kBytesPerEntry = 71;
+constexpr uint64_t kBytesPerEntry = 82;
 
 }  // namespace
 

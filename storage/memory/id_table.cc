@@ -24,7 +24,7 @@ constexpr size_t kCacheLineBytes = 64;
 // One bucket is split per insertion while there are more items than this per bucket: fewer, and the
 // buckets' own cost and the free places in their last blocks grow; more, and a look-up reads a
 // longer list.
-constexpr uint64_t kItemsPerBucketTarget = 128;
+constexpr uint64_t kItemsPerBucketTarget = 32;
 // The directory of buckets grows by this part of itself, so that little of it is spare.
 constexpr size_t kBucketsGrowthDivisor = 8;
 // Bits of a key_id that can choose a bucket, so that the 64 bits after the shard byte have a mark
@@ -78,6 +78,13 @@ uint32_t MatchVector(const void* blocks, uint8_t mark) {
   return static_cast<uint32_t>(_mm_movemask_epi8(_mm_cmpeq_epi8(_mm_castps_si128(marks), wanted)));
 }
 #endif
+
+// A list grows by a cache line at a time, of which malloc takes a word.
+size_t ListBytesOf(size_t block_count, size_t block_bytes) {
+  if (block_count == 0) return 0;
+  const size_t line_count = block_count * block_bytes / kCacheLineBytes + 1;
+  return line_count * kCacheLineBytes - sizeof(size_t);
+}
 
 void PrefetchBytes(const void* first, size_t bytes) {
   if (bytes == 0) return;
@@ -197,7 +204,6 @@ char* IdTable::Insert(const base::KeyId& key_id) {
   // First, as it moves items.
   if (item_count_ >= kItemsPerBucketTarget * buckets_.size()) SplitOne();
   Bucket& bucket = buckets_[BucketIndex(SuffixOf(key_id))];
-  SLIP_CHECK(IndexOf(bucket, SuffixOf(key_id)) == bucket.item_count);
   ++item_count_;
   return Append(bucket, SuffixOf(key_id));
 }
@@ -214,9 +220,11 @@ void IdTable::Erase(const base::KeyId& key_id) {
 // Gives `bucket`, whose list has room for `old_count` blocks, one for `block_count`; it keeps the
 // first of those it had.
 void IdTable::ResizeBlocks(Bucket& bucket, size_t old_count, size_t block_count) {
-  const size_t bytes = block_count * sizeof(Block);
+  const size_t bytes = ListBytesOf(block_count, sizeof(Block));
+  const size_t old_bytes = ListBytesOf(old_count, sizeof(Block));
+  if (bytes == old_bytes) return;
   block_list_bytes_ += HeapBytes(bytes);
-  block_list_bytes_ -= HeapBytes(old_count * sizeof(Block));
+  block_list_bytes_ -= HeapBytes(old_bytes);
   if (bytes == 0) {
     std::free(bucket.blocks);
     bucket.blocks = nullptr;
@@ -374,12 +382,29 @@ base::KeyId IdTable::Scan(const base::KeyId& first, size_t count_min,
   base::KeyRange rest{.first = first, .last = base::RangeOf(base::MakePrefix(first, 8)).last};
   const uint64_t prefix_end = uint64_t{1} << level_;
   uint64_t prefix = LeadingBits(HeadOf(SuffixOf(first)), level_);
-  std::vector<Candidate> candidates;
-  candidates.reserve(std::min<size_t>(item_count_, 2 * count_min));
+  std::vector<const Bucket*> buckets;
+  size_t count = 0;
+  const auto take = [&](size_t index) {
+    const Bucket& bucket = *buckets.emplace_back(&buckets_[index]);
+    PrefetchBytes(bucket.blocks, BlockCountOf(bucket.item_count) * sizeof(Block));
+    count += bucket.item_count;
+  };
   do {
-    CollectPrefix(prefix++, rest, candidates);
-  } while (prefix < prefix_end && candidates.size() < count_min);
-  for (const Candidate& candidate : candidates) visit(candidate.item);
+    const size_t index = ReverseLow(prefix++, level_);
+    take(index);
+    if (index < split_) take(index + prefix_end);
+  } while (prefix < prefix_end && count < count_min);
+  for (size_t i = 0; i <= buckets.size(); ++i) {
+    // The items of one bucket come from memory while those of the last are visited.
+    for (size_t item = 0; i < buckets.size() && item < buckets[i]->item_count;
+         item += kItemsPerBlock)
+      PrefetchBytes(ItemAt(*buckets[i], item), kItemsPerBlock * item_bytes_);
+    for (size_t index = 0; i > 0 && index < buckets[i - 1]->item_count; ++index) {
+      const char* const item = ItemAt(*buckets[i - 1], index);
+      // Only the two buckets of the first prefix can have ids before `first`.
+      if (i > 2 || std::memcmp(item, SuffixOf(first), kIdSuffixBytes) >= 0) visit(item);
+    }
+  }
   if (prefix < prefix_end) base::StoreBig64((prefix << (64 - level_)) - 1, &rest.last.bytes[1]);
   return rest.last;
 }

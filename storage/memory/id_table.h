@@ -71,7 +71,7 @@ class IdTable {
 
   // Calls `remove` for each item of `bucket_count` buckets, and removes those for which it returns
   // true; returns how many. `hand` says where to start and is left where the next call should go
-  // on, past the last bucket at the first: so all get their turn. A bucket holds 128 items on
+  // on, past the last bucket at the first: so all get their turn. A bucket holds 32 items on
   // average at most, twice that before it is split.
   size_t Sweep(size_t bucket_count, size_t& hand, absl::FunctionRef<bool(char*)> remove);
 

@@ -89,6 +89,9 @@ class KeyDir {
   KeyDir(const KeyDir&) = delete;
   KeyDir& operator=(const KeyDir&) = delete;
 
+  // As ChunkArena::AllowHugePages.
+  void AllowHugePages(uint64_t bytes) { arena_.AllowHugePages(bytes); }
+
   // For a reader: spares the entry from the next sweep of the eviction.
   Lookup Find(const base::KeyId& key_id);
 

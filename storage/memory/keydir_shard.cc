@@ -1,5 +1,6 @@
 #include "storage/memory/keydir_shard.h"
 
+#include <algorithm>
 #include <cstring>
 #include <type_traits>
 #include <utility>
@@ -8,7 +9,6 @@
 #include "absl/strings/str_format.h"
 #include "base/check.h"
 #include "storage/ceilings.h"
-#include "storage/floor.h"
 #include "storage/format/record.h"
 
 namespace slipstream::storage {
@@ -41,11 +41,13 @@ using PackedLocation = PackedInt<(kOffsetBits + kSegmentNumberBits) / 8>;
 // a look at all entries for one that none names any more is not worth it.
 constexpr uint64_t kEntriesPerActorMin = 16;
 
-// Of VisitMortals: the items in one look, how many are passed over in the time of one visit, and
-// how many entries come from memory side by side.
-constexpr size_t kMortalsPerLook = 1024;
+// Of VisitMortals: the entries in one look, and how many are passed over in the time of one visit.
+constexpr size_t kEntriesPerLook = 1024;
 constexpr size_t kPassedPerVisit = 8;
-constexpr size_t kVisitedAtOnce = 16;
+
+// In an entry it stands for this time, in the year 10889, and for all later ones.
+constexpr uint64_t kFarExpiryMs = PackedInt<6>::kMax;
+constexpr size_t kFarExpiryBytes = 80;  // A node of a map.
 
 uint64_t NumberOf(const Location& location) {
   SLIP_CHECK(location.offset < kSegmentBytesMax);
@@ -56,7 +58,7 @@ uint64_t NumberOf(const Location& location) {
 enum Flag : uint8_t {
   kTombstone = 1,
   kDamaged = 2,
-  kMortal = 4,
+  kValueDropped = 4,
   kDirty = 8,
   kFlushing = 16,
   kShadowCounted = 32,  // Says something only of dirty and flushing ones.
@@ -71,11 +73,13 @@ struct KeyDirShard::PackedEntry {
   base::ValueDigest value_digest;
   PackedInt<8> hlc;
   PackedInt<6> sequence;
+  PackedInt<6> expires_at_ms;
   PackedLocation location;
   PackedInt<3> record_bytes;
   PackedInt<2> actor_index;
   uint8_t flags;
 
+  bool is_mortal() const { return has(kTombstone) || expires_at_ms.get() != 0; }
   bool has(Flag flag) const { return (flags & flag) != 0; }
   void set(Flag flag) { flags |= flag; }
   void clear(Flag flag) { flags &= static_cast<uint8_t>(~flag); }
@@ -91,23 +95,10 @@ struct KeyDirShard::PackedEntry {
   }
 };
 
-struct KeyDirShard::PackedMortal {
-  uint8_t id_suffix[kIdSuffixBytes];
-  PackedInt<8> expires_at_ms;
-  bool value_dropped : 1;
-  bool tombstone : 1;
-
-  // From when on readers take the key for absent.
-  uint64_t due_ms() const { return tombstone || value_dropped ? 0 : expires_at_ms.get(); }
-};
-
-KeyDirShard::KeyDirShard(ChunkArena* arena)
-    : entries_(arena, sizeof(PackedEntry)), mortals_(arena, sizeof(PackedMortal)) {
-  static_assert(sizeof(PackedEntry) == 66);
-  static_assert(alignof(PackedEntry) == 1 && alignof(PackedMortal) == 1);
-  static_assert(sizeof(PackedMortal) == 28);
+KeyDirShard::KeyDirShard(ChunkArena* arena) : entries_(arena, sizeof(PackedEntry)) {
+  static_assert(sizeof(PackedEntry) == 72);
+  static_assert(alignof(PackedEntry) == 1);
   static_assert(std::is_trivially_copyable_v<PackedEntry>, "its bytes are moved");
-  static_assert(std::is_trivially_copyable_v<PackedMortal>);
   static_assert(PackedEntry::FitsCeilings());
 }
 
@@ -146,7 +137,6 @@ UpsertResult KeyDirShard::Upsert(const LocatedEntry& located, Precedence precede
   UpsertResult result;
   const base::KeyId& key_id = located.entry.key_id;
   PackedEntry* packed = FindPacked(key_id);
-  bool was_mortal = false;
   uint8_t inherited_flags = 0;
   if (packed != nullptr) {
     if (precedence == Precedence::kVersion && !YieldsTo(*packed, located.entry.version)) {
@@ -155,9 +145,8 @@ UpsertResult KeyDirShard::Upsert(const LocatedEntry& located, Precedence precede
     result.replaced = LocationOf(*packed);
     result.replaced_bytes = static_cast<uint32_t>(packed->record_bytes.get());
     result.replaced_state = StateIn(*packed);
-    was_mortal = packed->has(kMortal);
     inherited_flags = FlagsOver(*packed);
-    Count(*packed, -1);
+    Remove(*packed);
   } else {
     packed = &InsertPacked(key_id);
   }
@@ -166,7 +155,6 @@ UpsertResult KeyDirShard::Upsert(const LocatedEntry& located, Precedence precede
   packed->set(kTouched);
   packed->flags |= inherited_flags;
   Count(*packed, +1);
-  SetMortal(located.entry, was_mortal);
   result.taken = true;
   return result;
 }
@@ -174,7 +162,7 @@ UpsertResult KeyDirShard::Upsert(const LocatedEntry& located, Precedence precede
 absl::optional<KeyState> KeyDirShard::StateIn(const PackedEntry& packed) const {
   if (packed.has(kDamaged)) return absl::nullopt;
   if (packed.has(kTombstone)) return KeyState::kGone;
-  return packed.has(kMortal) ? StateOf(Unpack(packed).entry) : KeyState::kLive;
+  return packed.is_mortal() ? StateOf(Unpack(packed).entry) : KeyState::kLive;
 }
 
 // Returns what the entry that takes the place of `replaced`, whose record is counted as dead with
@@ -196,12 +184,9 @@ bool KeyDirShard::Move(const base::KeyId& key_id, const Location& from, const Re
   Redirty(*found, [found, &copy] {
     found->location.set(NumberOf(copy.location));
     found->record_bytes.set(copy.record_bytes);
+    copy.value_dropped ? found->set(kValueDropped) : found->clear(kValueDropped);
   });
-  if (copy.value_dropped || found->has(kMortal)) {
-    char* const item = mortals_.Find(key_id);
-    SLIP_CHECK(item != nullptr);
-    reinterpret_cast<PackedMortal*>(item)->value_dropped = copy.value_dropped;
-  }
+  SLIP_CHECK(!copy.value_dropped || found->is_mortal());
   return true;
 }
 
@@ -224,14 +209,12 @@ void KeyDirShard::InsertMoved(const LocatedEntry& located) {
   packed.set(kDirty);
   packed.set(kShadowCounted);
   Count(packed, +1);
-  SetMortal(located.entry, /*was_mortal=*/false);
 }
 
 void KeyDirShard::InsertClean(const LocatedEntry& located) {
   PackedEntry& packed = InsertPacked(located.entry.key_id);
   Pack(located, packed);
   Count(packed, +1);
-  SetMortal(located.entry, /*was_mortal=*/false);
 }
 
 bool KeyDirShard::CountShadow(const LocatedEntry& shadow) {
@@ -253,8 +236,8 @@ KeyDirShard::PackedEntry& KeyDirShard::InsertPacked(const base::KeyId& key_id) {
 
 void KeyDirShard::Clear() {
   entries_.Clear();
-  mortals_.Clear();
-  tombstone_count_ = damaged_count_ = dirty_count_ = 0;
+  far_expiries_.clear();
+  mortal_count_ = tombstone_count_ = damaged_count_ = dirty_count_ = 0;
   is_flushing_ = false;
   actors_ = ActorTable();
 }
@@ -302,8 +285,7 @@ size_t KeyDirShard::Evict(size_t bucket_count) {
       packed.clear(kTouched);
       return false;
     }
-    Count(packed, -1);
-    if (packed.has(kMortal)) mortals_.Erase(IdOf(&packed));
+    Remove(packed);
     return true;
   });
   ShrinkIfEmpty();
@@ -313,18 +295,16 @@ size_t KeyDirShard::Evict(size_t bucket_count) {
 bool KeyDirShard::EraseIfClean(const base::KeyId& key_id) {
   const PackedEntry& packed = *FindPacked(key_id);
   if (packed.has(kDirty) || packed.has(kFlushing)) return false;
-  Count(packed, -1);
-  if (packed.has(kMortal)) mortals_.Erase(key_id);
+  Remove(packed);
   entries_.Erase(key_id);
   ShrinkIfEmpty();
   return true;
 }
 
-// Frees the directories of tables that were large once, and actors that nothing names.
+// Frees the directory of a table that was large once, and actors that nothing names.
 void KeyDirShard::ShrinkIfEmpty() {
   if (entries_.item_count() != 0) return;
   entries_.Clear();
-  mortals_.Clear();
   actors_ = ActorTable();
 }
 
@@ -377,45 +357,51 @@ bool KeyDirShard::MarkSound(const base::KeyId& key_id, const Location& location)
 
 bool KeyDirShard::Visit(const base::KeyRange& range,
                         absl::FunctionRef<bool(const LocatedEntry&)> visit) const {
-  // The two tables are walked side by side: a look-up of each expiry would cost more than all else.
-  IdTable::Cursor mortals(&mortals_, &range);
-  return entries_.Visit(range, [this, visit, &mortals](const char* item) {
-    const PackedEntry& packed = *reinterpret_cast<const PackedEntry*>(item);
-    return visit(Unpack(packed, packed.has(kMortal) ? mortals.Next() : nullptr));
+  return entries_.Visit(range, [this, visit](const char* item) {
+    return visit(Unpack(*reinterpret_cast<const PackedEntry*>(item)));
   });
 }
 
 MortalLook KeyDirShard::VisitMortals(const base::KeyId& first, uint64_t until_ms,
                                      absl::FunctionRef<void(const LocatedEntry&)> visit) const {
-  const auto due_ms = [](const char* item) {
-    return reinterpret_cast<const PackedMortal*>(item)->due_ms();
-  };
-  std::vector<const char*> items;
-  const char* next_due = nullptr;
-  size_t passed_count = 0;
-  const base::KeyId last = mortals_.Scan(first, kMortalsPerLook, [&](const char* item) {
-    if (due_ms(item) <= until_ms) return items.push_back(item);
-    ++passed_count;
-    if (next_due == nullptr || due_ms(item) < due_ms(next_due)) next_due = item;
-  });
-  if (next_due != nullptr) items.push_back(next_due);
-
-  for (size_t begin = 0; begin < items.size(); begin += kVisitedAtOnce) {
-    const auto some = absl::MakeConstSpan(items).subspan(begin, kVisitedAtOnce);
-    for (const IdTable::Part part : {IdTable::Part::kList, IdTable::Part::kItem}) {
-      for (const char* const item : some) entries_.Prefetch(IdOf(item), part);
+  if (mortal_count_ == 0)
+    return {.next = base::Successor(base::RangeOf(base::MakePrefix(first, 8)).last)};
+  const PackedEntry* next_due = nullptr;
+  uint64_t next_due_ms = 0;
+  size_t count = 0;
+  size_t visited_count = 0;
+  const base::KeyId last = entries_.Scan(first, kEntriesPerLook, [&](const char* item) {
+    const PackedEntry& packed = *reinterpret_cast<const PackedEntry*>(item);
+    ++count;
+    if (!packed.is_mortal()) return;
+    const bool is_hidden = packed.has(kTombstone) || packed.has(kValueDropped);
+    if (const uint64_t due_ms = is_hidden ? 0 : ExpiryOf(packed); due_ms <= until_ms) {
+      ++visited_count;
+      visit(Unpack(packed));
+    } else if (next_due == nullptr || due_ms < next_due_ms) {
+      next_due = &packed;
+      next_due_ms = due_ms;
     }
-    for (const char* const item : some) visit(Unpack(*FindPacked(IdOf(item)), item));
-  }
-  return {.next = base::Successor(last), .cost = items.size() + passed_count / kPassedPerVisit};
+  });
+  if (next_due != nullptr) visit(Unpack(*next_due));
+  return {.next = base::Successor(last),
+          .cost = 1 + visited_count + (count - visited_count) / kPassedPerVisit};
 }
 
 uint64_t KeyDirShard::bytes() const {
-  return sizeof(*this) + entries_.bytes() + mortals_.bytes() + actors_.bytes();
+  return sizeof(*this) + entries_.bytes() + far_expiries_.size() * kFarExpiryBytes +
+         actors_.bytes();
+}
+
+// Forgets all that is kept beside an entry which is about to go, or to be overwritten.
+void KeyDirShard::Remove(const PackedEntry& packed) {
+  Count(packed, -1);
+  if (packed.expires_at_ms.get() == kFarExpiryMs) far_expiries_.erase(IdOf(packed));
 }
 
 void KeyDirShard::Count(const PackedEntry& packed, int delta) {
   if (packed.has(kDirty)) dirty_count_ += delta;
+  if (packed.is_mortal()) mortal_count_ += delta;
   if (packed.has(kDamaged)) {
     damaged_count_ += delta;
   } else if (packed.has(kTombstone)) {
@@ -429,61 +415,43 @@ uint16_t KeyDirShard::ActorIndex(base::ActorId actor) const {
   return *index;
 }
 
-// Brings the item of `entry` in `mortals_` up to date; `was_mortal` is whether it has one so far.
-void KeyDirShard::SetMortal(const Entry& entry, bool was_mortal) {
-  if (!IsMortal(entry)) {
-    if (was_mortal) mortals_.Erase(entry.key_id);
-    return;
-  }
-  char* const item = was_mortal ? mortals_.Find(entry.key_id) : mortals_.Insert(entry.key_id);
-  SLIP_CHECK(item != nullptr);
-  PackedMortal& packed = *reinterpret_cast<PackedMortal*>(item);
-  packed.expires_at_ms.set(entry.expires_at_ms);
-  packed.value_dropped = entry.value_dropped;
-  packed.tombstone = entry.tombstone;
-}
-
 // Fills in all but the id.
-void KeyDirShard::Pack(const LocatedEntry& located, PackedEntry& packed) const {
+void KeyDirShard::Pack(const LocatedEntry& located, PackedEntry& packed) {
   const Entry& entry = located.entry;
   const Location& location = located.location;
   packed.value_digest = entry.value_digest;
   packed.hlc.set(entry.version.hlc);
   packed.sequence.set(entry.sequence);
+  packed.expires_at_ms.set(std::min(entry.expires_at_ms, kFarExpiryMs));
+  if (entry.expires_at_ms >= kFarExpiryMs) far_expiries_[entry.key_id] = entry.expires_at_ms;
   packed.location.set(NumberOf(location));
   packed.record_bytes.set(entry.record_bytes);
   packed.actor_index.set(ActorIndex(entry.version.actor));
   packed.flags =
       static_cast<uint8_t>((entry.tombstone ? kTombstone : 0) | (located.damaged ? kDamaged : 0) |
-                           (IsMortal(entry) ? kMortal : 0));
+                           (entry.value_dropped ? kValueDropped : 0));
 }
 
-// `item` is of either table.
-base::KeyId KeyDirShard::IdOf(const void* item) const {
+base::KeyId KeyDirShard::IdOf(const PackedEntry& packed) const {
   base::KeyId key_id;
   key_id.bytes[0] = shard_byte_;
-  std::memcpy(key_id.bytes.data() + 1, item, kIdSuffixBytes);
+  std::memcpy(key_id.bytes.data() + 1, packed.id_suffix, kIdSuffixBytes);
   return key_id;
 }
 
-LocatedEntry KeyDirShard::Unpack(const PackedEntry& packed) const {
-  return Unpack(packed, packed.has(kMortal) ? mortals_.Find(IdOf(&packed)) : nullptr);
+uint64_t KeyDirShard::ExpiryOf(const PackedEntry& packed) const {
+  const uint64_t expires_at_ms = packed.expires_at_ms.get();
+  return expires_at_ms == kFarExpiryMs ? far_expiries_.at(IdOf(packed)) : expires_at_ms;
 }
 
-// `mortal_item` is what `mortals_` has of the key, if it is mortal.
-LocatedEntry KeyDirShard::Unpack(const PackedEntry& packed, const char* mortal_item) const {
+LocatedEntry KeyDirShard::Unpack(const PackedEntry& packed) const {
   LocatedEntry located;
   Entry& entry = located.entry;
-  entry.key_id = IdOf(&packed);
+  entry.key_id = IdOf(packed);
   entry.version = VersionOf(packed);
   entry.sequence = packed.sequence.get();
-  if (packed.has(kMortal)) {
-    SLIP_CHECK(mortal_item != nullptr);
-    const PackedMortal& mortal = *reinterpret_cast<const PackedMortal*>(mortal_item);
-    SLIP_CHECK(std::memcmp(mortal.id_suffix, packed.id_suffix, kIdSuffixBytes) == 0);
-    entry.expires_at_ms = mortal.expires_at_ms.get();
-    entry.value_dropped = mortal.value_dropped;
-  }
+  entry.expires_at_ms = ExpiryOf(packed);
+  entry.value_dropped = packed.has(kValueDropped);
   entry.value_digest = packed.value_digest;
   entry.record_bytes = static_cast<uint32_t>(packed.record_bytes.get());
   entry.tombstone = packed.has(kTombstone);

@@ -1,8 +1,7 @@
 // KeyDirShard: the entries of one shard that are in memory, packed by hand.
 //
-// An entry takes 66 bytes in an IdTable, about 70 with all overhead. A *mortal* one, which is
-// a tombstone or expires, has an item in a second table too. Collection looks only at that.
-// How ids find their place is id_table.h's.
+// An entry takes 72 bytes in an IdTable, about 82 with all overhead. A *mortal* one is a tombstone
+// or expires. How ids find their place is id_table.h's.
 //
 // An entry is *dirty* until a checkpoint has written it to a run of the Sorted Log, *flushing*
 // while one does, and else *clean*: then it may be evicted (docs/decisions/0005).
@@ -11,6 +10,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -74,7 +74,6 @@ class KeyDirShard {
   // As IdTable::Prefetch.
   void Prefetch(const base::KeyId& key_id, IdTable::Part part) const {
     entries_.Prefetch(key_id, part);
-    if (mortals_.item_count() != 0) mortals_.Prefetch(key_id, part);
   }
 
   // Returns whether an upsert with `version` would be taken: it is newer than what is stored, or
@@ -130,14 +129,14 @@ class KeyDirShard {
   void EndFlush(bool durable);
 
   // Removes clean entries that were not touched since the last sweep from the next `bucket_count`
-  // buckets of some 128 entries; returns how many. Damaged ones stay. CLOCK (Corbato, 1969).
+  // buckets of some 32 entries; returns how many. Damaged ones stay. CLOCK (Corbato, 1969).
   size_t Evict(size_t bucket_count);
 
   // Removes the entry of `key_id`, which has one, if that is clean; returns whether it did.
   bool EraseIfClean(const base::KeyId& key_id);
 
   uint64_t entry_count() const { return entries_.item_count(); }
-  uint64_t mortal_count() const { return mortals_.item_count(); }
+  uint64_t mortal_count() const { return mortal_count_; }
   uint64_t dirty_count() const { return dirty_count_; }
   // Of the buckets that Evict goes through.
   size_t bucket_count() const { return entries_.bucket_count(); }
@@ -152,7 +151,6 @@ class KeyDirShard {
 
  private:
   struct PackedEntry;
-  struct PackedMortal;
 
   const PackedEntry* FindPacked(const base::KeyId& key_id) const;
   PackedEntry* FindPacked(const base::KeyId& key_id);
@@ -166,17 +164,18 @@ class KeyDirShard {
   absl::optional<KeyState> StateIn(const PackedEntry& packed) const;
   static uint8_t FlagsOver(const PackedEntry& replaced);
   PackedEntry& InsertPacked(const base::KeyId& key_id);
-  void SetMortal(const Entry& entry, bool was_mortal);
-  void Pack(const LocatedEntry& located, PackedEntry& packed) const;
-  base::KeyId IdOf(const void* item) const;
+  void Remove(const PackedEntry& packed);
+  void Pack(const LocatedEntry& located, PackedEntry& packed);
+  base::KeyId IdOf(const PackedEntry& packed) const;
+  uint64_t ExpiryOf(const PackedEntry& packed) const;
   LocatedEntry Unpack(const PackedEntry& packed) const;
-  LocatedEntry Unpack(const PackedEntry& packed, const char* mortal_item) const;
   base::Version VersionOf(const PackedEntry& packed) const;
   static Location LocationOf(const PackedEntry& packed);
 
   IdTable entries_;
-  IdTable mortals_;
+  std::map<base::KeyId, uint64_t> far_expiries_;  // Those that an entry has no room for.
   uint8_t shard_byte_ = 0;
+  uint64_t mortal_count_ = 0;
   uint64_t tombstone_count_ = 0;
   uint64_t damaged_count_ = 0;
   uint64_t dirty_count_ = 0;

@@ -483,7 +483,7 @@ LocatedEntry EntryOf(const base::KeyId& id, base::Hlc hlc, uint64_t expires_at_m
   return located;
 }
 
-TEST(KeyDirShardTest, TakesAtMost71BytesPerEntryAnd30MoreForAnExpiry) {
+TEST(KeyDirShardTest, TakesAtMost84BytesPerEntryWithOrWithoutAnExpiry) {
   base::Random rng(5);
   ChunkArena arena;
   KeyDirShard shard(&arena);
@@ -496,13 +496,27 @@ TEST(KeyDirShardTest, TakesAtMost71BytesPerEntryAnd30MoreForAnExpiry) {
     ids.push_back(RandomId(rng, 160));
     shard.Upsert(EntryOf(ids.back(), 1, 0));
     // From a size on at which the fixed part no longer shows, at every phase of the splitting.
-    if (count >= 4000 && count % 500 == 0) ASSERT_LE(bytes_per_entry(), 71.0) << count;
+    if (count >= 4000 && count % 500 == 0) ASSERT_LE(bytes_per_entry(), 84.0) << count;
   }
   for (const base::KeyId& id : ids) shard.Upsert(EntryOf(id, 2, 7));
-  EXPECT_LE(bytes_per_entry(), 101.0);
-  // Overwritten by what never expires, all but the expiries' empty buckets is given back.
-  for (const base::KeyId& id : ids) shard.Upsert(EntryOf(id, 3, 0));
-  EXPECT_LE(bytes_per_entry(), 70.0);
+  EXPECT_LE(bytes_per_entry(), 84.0);
+}
+
+TEST(KeyDirShardTest, KeepsExpiriesThatAnEntryHasNoRoomFor) {
+  base::Random rng(6);
+  ChunkArena arena;
+  KeyDirShard shard(&arena);
+  ASSERT_OK(shard.Admit({base::ActorId{1}}));
+  const base::KeyId id = RandomId(rng, 160);
+  shard.Upsert(EntryOf(id, 1, 0));
+  const uint64_t bytes = shard.bytes();
+  base::Hlc hlc = 1;
+  constexpr uint64_t kLimit = uint64_t{1} << 48;
+  for (const uint64_t expiry : {kLimit - 2, kLimit - 1, kLimit, UINT64_MAX, uint64_t{7}}) {
+    shard.Upsert(EntryOf(id, ++hlc, expiry));
+    EXPECT_EQ(shard.Find(id)->entry.expires_at_ms, expiry);
+  }
+  EXPECT_EQ(shard.bytes(), bytes);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// MortalWalk: how collection finds tombstones and expired entries without a look at lasting ones.
+// MortalWalk: how collection finds tombstones and expired entries, in memory and in the runs.
 #ifndef SLIPSTREAM_STORAGE_MEMORY_MORTAL_WALK_H_
 #define SLIPSTREAM_STORAGE_MEMORY_MORTAL_WALK_H_
 

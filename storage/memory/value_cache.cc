@@ -31,6 +31,12 @@ struct ValueCache::Item {
 
 namespace {
 
+size_t SlotIndexOf(uint64_t tail, size_t slot_count) {
+  const size_t mask = std::bit_ceil(slot_count) - 1;
+  const size_t index = tail & mask;
+  return index < slot_count ? index : index & (mask >> 1);
+}
+
 constexpr uint8_t kUseCountMax = 3;
 // An item that was read as often in the small queue goes on to the main one.
 constexpr uint8_t kUseCountToStay = 2;
@@ -93,10 +99,7 @@ ValueCache::~ValueCache() {
 }
 
 ValueCache::Slot& ValueCache::SlotOf(Part& part, uint64_t tail) {
-  const size_t slot_count = part.slots.size();
-  const size_t mask = std::bit_ceil(slot_count) - 1;
-  const size_t index = tail & mask;
-  return part.slots[index < slot_count ? index : index & (mask >> 1)];
+  return part.slots[SlotIndexOf(tail, part.slots.size())];
 }
 
 // Takes from an earlier slot the items that are the new one's, and copies its count of changes, so
@@ -105,6 +108,7 @@ void ValueCache::AddSlot(Part& part) {
   const size_t index = part.slots.size();
   Slot& from = part.slots[index - std::bit_floor(index)];
   Slot& to = part.slots.emplace_back(from);
+  part.slot_count.store(part.slots.size(), std::memory_order_release);
   to.first = nullptr;
   for (Item** link = &from.first; *link != nullptr;) {
     Item* const item = *link;
@@ -144,10 +148,9 @@ uint32_t ValueCache::ChangeCountOf(Part& part, uint64_t tail) {
 }
 
 void ValueCache::Prefetch(const base::KeyId& key_id) {
-  if (!is_on()) return;
-  Part& part = PartOf(key_id);
-  absl::MutexLock lock(&part.mutex);
-  if (!part.slots.empty()) __builtin_prefetch(&SlotOf(part, TailOf(key_id)), /*rw=*/1);
+  const Part& part = PartOf(key_id);
+  if (const size_t count = part.slot_count.load(std::memory_order_acquire); count != 0)
+    __builtin_prefetch(part.first_slot.load() + SlotIndexOf(TailOf(key_id), count), /*rw=*/1);
 }
 
 ValueCache::Lease ValueCache::LeaseFor(const base::KeyId& key_id) {
@@ -210,7 +213,7 @@ void ValueCache::InsertWritten(const base::KeyId& key_id, absl::string_view key,
 void ValueCache::Add(Part& part, Item* item) {
   if (part.slots.empty()) {
     part.slots.reserve(slot_count_max_);
-    part.slots.emplace_back();
+    part.first_slot = &part.slots.emplace_back();
   }
   if (FindItem(part, item->tail) != nullptr) {
     std::free(item);

@@ -120,6 +120,9 @@ class ValueCache {
     // so that those of a small store stay in the processor's caches. Linear hashing (Litwin, 1980)
     // adds them one by one, in memory reserved at once: no Insert is slow.
     std::vector<Slot> slots ABSL_GUARDED_BY(mutex);
+    // As in `slots`, for Prefetch, which takes no lock.
+    std::atomic<const Slot*> first_slot = nullptr;
+    std::atomic<size_t> slot_count = 0;
     size_t item_count ABSL_GUARDED_BY(mutex) = 0;
     uint32_t early_change_count ABSL_GUARDED_BY(mutex) = 0;  // Calls of Forget without slots.
     // Something had to leave. Read without the lock.

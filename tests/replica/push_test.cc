@@ -5,13 +5,16 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "base/check.h"
 #include "base/digest.h"
 #include "base/testing/status_matchers.h"
 #include "base/version.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "node/record/record_groups.h"
 #include "node/replica/push_gathering.h"
 #include "node/replica/replica.h"
+#include "node/store/feed.h"
 #include "node/testing/replica_cluster.h"
 #include "storage/engine.h"
 #include "storage/entry.h"
@@ -105,6 +108,71 @@ TEST_F(ReplicaPushTest, ATransactionIsOneGroupAndAConflictPushesNothing) {
               StatusIs(absl::StatusCode::kAborted));
   EXPECT_EQ(lsn, 3u);
   EXPECT_FALSE(cluster_.at(0).has_outgoing());
+}
+
+// Returns the push that the next write of node 0 makes. Nobody gets it.
+PushRecordsRequest NextPush(ReplicaCluster& cluster, const std::vector<storage::Mutation>& writes) {
+  SLIP_CHECK_OK(cluster.at(0).Write(writes, storage::Atomicity::kEach, cluster.now()).status());
+  Outbox outbox;
+  cluster.at(0).Tick(cluster.now(), outbox);
+  return std::get<PushRecordsRequest>(outbox.calls.at(0).request);
+}
+
+TEST_F(ReplicaPushTest, RecordsTravelAsTheyAreStoredUnlessAMemberCompressesOtherwise) {
+  const auto last_form = [this] {
+    absl::optional<RecordGroups::Form> form;
+    cluster_.observer = [&form](size_t, size_t, const PeerRequest& request, PeerResponse&) {
+      if (const auto* push = std::get_if<PushRecordsRequest>(&request)) form = push->groups[0].form;
+    };
+    cluster_.Put(0, "text", std::string(1000, 'a'));
+    cluster_.Step();
+    cluster_.observer = nullptr;
+    return form;
+  };
+  EXPECT_EQ(last_form(), RecordGroups::Form::kStoredEach);
+  cluster_.Kill(2);
+  cluster_.StartWith(2, [](ReplicaOptions& options) {
+    options.storage.compression = storage::Compression::kNone;
+  });
+  cluster_.Run(absl::Seconds(5));
+  EXPECT_EQ(last_form(), RecordGroups::Form::kPlain);
+  EXPECT_EQ(cluster_.at(2).engine().stats().stored_value_bytes, 1000);
+  EXPECT_TRUE(cluster_.Converged());
+}
+
+TEST_F(ReplicaPushTest, AChangeOfAnyByteOfAStoredRecordIsRefused) {
+  const PushRecordsRequest push = NextPush(cluster_, {{.key = "a", .value = "1"}});
+  const std::string sound(push.groups.StoredAt(0));
+  ASSERT_OK(CheckStored(sound));
+  for (size_t index = 0; index < sound.size(); ++index) {
+    std::string bytes = push.groups.bytes();
+    ++bytes[bytes.size() - sound.size() + index];
+    absl::string_view rest = bytes;
+    EXPECT_TRUE(RecordGroups::TakeFront(rest, [](const RecordRef&) { return true; }).empty());
+    EXPECT_THAT(CheckStored(rest.substr(bytes.size() - sound.size())),
+                StatusIs(absl::StatusCode::kInvalidArgument));
+  }
+}
+
+TEST_F(ReplicaPushTest, AWatchAtAPeerSeesEachValueOfAKeyInOnePush) {
+  Feed& feed = cluster_.at(1).store().feed();
+  const Feed::Id id = feed.Subscribe(storage::RangeOfPrefix("a"), [] {});
+  ASSERT_OK(cluster_.Answer(
+      0, 1, NextPush(cluster_, {{.key = "a", .value = "1"}, {.key = "a", .value = "2"}})));
+  EXPECT_THAT(feed.Take(id).value(), SizeIs(2));
+  feed.Unsubscribe(id);
+}
+
+TEST_F(ReplicaPushTest, OnlyAWriteThatHadLostBeforeItsPushIsSuperseded) {
+  const PushRecordsRequest push = NextPush(
+      cluster_,
+      {{.key = "a", .value = "1"}, {.key = "a", .value = "2"}, {.key = "b", .value = "lost"}});
+  ASSERT_OK(cluster_.at(1).Write({{.key = "b", .value = "later"}}, storage::Atomicity::kEach,
+                                 cluster_.now() + absl::Seconds(1)));
+  ASSERT_OK_AND_ASSIGN(const PeerResponse answer, cluster_.Answer(0, 1, push));
+  const auto& superseded = std::get<PushRecordsResponse>(answer).superseded;
+  ASSERT_THAT(superseded, SizeIs(1));
+  EXPECT_EQ(superseded[0].hlc, push.groups[0].last_hlc);
 }
 
 TEST_F(ReplicaPushTest, HasNoMoreCallsUnderWayThanAllowed) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "node/threads/late_wakes.h"
 
 namespace slipstream::node::redis {
 
@@ -39,7 +40,12 @@ EventLoop::~EventLoop() {
   event_base_free(base_);
 }
 
-void EventLoop::Run() { SLIP_CHECK(event_base_dispatch(base_) >= 0); }
+void EventLoop::Run() {
+  do {
+    const LateWakes round;
+    SLIP_CHECK(event_base_loop(base_, EVLOOP_ONCE) >= 0);
+  } while (event_base_got_break(base_) == 0 && event_base_got_exit(base_) == 0);
+}
 
 void EventLoop::Post(absl::AnyInvocable<void()> task) {
   bool is_first = false;
