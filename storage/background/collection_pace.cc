@@ -15,6 +15,8 @@ uint64_t RecordsOf(const CollectionPace::Size& size) {
 void CollectionPace::OnWork(const Size& store, uint64_t slack_bytes) {
   debt_max_ = std::max(kDebtRecordsMin, RecordsOf(store) / kDebtDivisor) +
               slack_bytes / kSlackBytesPerRecord;
+  per_step_ =
+      std::min(kRecordsPerStep * (1 + slack_bytes / kSlackBytesPerMore), kRecordsPerStepMax);
 }
 
 void CollectionPace::OnRest() {
@@ -23,13 +25,14 @@ void CollectionPace::OnRest() {
 }
 
 // Others only add meanwhile, so the debt cannot fall below 0.
-void CollectionPace::OnStep() { debt_ -= std::min(debt_.load(), kRecordsPerStep); }
+void CollectionPace::OnStep() { debt_ -= std::min(debt_.load(), per_step_.load()); }
 
 uint64_t CollectionPace::Charge(const Size& write) {
   if (debt_max_ == 0) return 0;
   const uint64_t record_count = RecordsOf(write);
   debt_ += record_count;
-  return is_late() ? (record_count + kRecordsPerStep - 1) / kRecordsPerStep : 0;
+  const uint64_t per_step = per_step_;
+  return is_late() ? (record_count + per_step - 1) / per_step : 0;
 }
 
 bool CollectionPace::is_late() const {

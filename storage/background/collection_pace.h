@@ -24,6 +24,10 @@ class CollectionPace {
   // A sweep looks at eight times as many entries in a step, so it is over before a store has grown
   // by an eighth.
   static constexpr uint64_t kRecordsPerStep = 128;
+  // Under a heavy load a step pays for that many more with each 64 MiB of slack, up to four times
+  // as many. Otherwise writers would run free and nearly stand still by turns.
+  static constexpr uint64_t kSlackBytesPerMore = 64 << 20;
+  static constexpr uint64_t kRecordsPerStepMax = 4 * kRecordsPerStep;
   // So many bytes count as one more record, or large values would pile up.
   static constexpr uint64_t kBytesPerRecord = 2048;
   // Collection may owe the steps for this part of the store, one in so many, or for a few records.
@@ -44,7 +48,8 @@ class CollectionPace {
   bool is_late() const;
 
  private:
-  // Both in records.
+  // All in records.
+  std::atomic<uint64_t> per_step_ = kRecordsPerStep;
   std::atomic<uint64_t> debt_ = 0;
   std::atomic<uint64_t> debt_max_ = 0;  // 0 at rest.
 };

@@ -1,6 +1,7 @@
 #include "storage/background/collection_pace.h"
 
 #include <cstdint>
+#include <utility>
 
 #include "gtest/gtest.h"
 
@@ -46,6 +47,16 @@ TEST(CollectionPaceTest, AWriterPaysForItsOwnRecordsAndBytesAlone) {
   pace.Charge({.record_count = 100 * kDebtMin});
   EXPECT_EQ(pace.Charge({.record_count = 3 * kStep}), 3);
   EXPECT_EQ(pace.Charge({.bytes = 5 * kStep * CollectionPace::kBytesPerRecord}), 5);
+}
+
+TEST(CollectionPaceTest, AStepPaysForUpToFourTimesAsManyRecordsWithMuchSlack) {
+  for (const auto& [slack_count, step_count] :
+       {std::pair(1, 6), std::pair(3, 3), std::pair(9, 3)}) {
+    CollectionPace pace;
+    pace.OnWork({}, slack_count * CollectionPace::kSlackBytesPerMore);
+    pace.Charge({.record_count = 10'000'000});
+    EXPECT_EQ(pace.Charge({.record_count = 12 * kStep}), step_count);
+  }
 }
 
 TEST(CollectionPaceTest, MayOweMoreWithinTheSlack) {

@@ -14,6 +14,8 @@
 namespace slipstream::storage {
 namespace {
 
+// The entries of so many records come from memory side by side.
+constexpr size_t kLookedAheadMax = 32;
 // Bytes that a step reads for each that it may copy: most of what it reads is dead.
 constexpr uint64_t kScannedPerCopied = 4;
 // On a full disk expired bytes count only if there are more than this share of them: how many they
@@ -73,13 +75,14 @@ struct Compactor::Usage {
 };
 
 Compactor::Compactor(FileSystem* fs, absl::string_view directory, const CompactorOptions& options,
-                     Log* log, SegmentTable* table, ColdSearch* search, Evacuator* evacuator,
-                     Records* records, std::vector<SegmentGap> gaps)
+                     Log* log, SegmentTable* table, KeyDir* keydir, ColdSearch* search,
+                     Evacuator* evacuator, Records* records, std::vector<SegmentGap> gaps)
     : fs_(fs),
       directory_(directory),
       options_(options),
       log_(log),
       table_(table),
+      keydir_(keydir),
       search_(search),
       evacuator_(evacuator),
       records_(records),
@@ -344,6 +347,7 @@ absl::StatusOr<bool> Compactor::CopySome() {
   SegmentReader& reader = *victim_;
   const uint64_t scanned_max = reader.scanned_bytes() + kScannedPerCopied * options_.step_bytes;
   uint64_t copied_bytes = 0;
+  std::vector<base::KeyId> ahead;  // Of the next records of the frame, from the last to the next.
   while (copied_bytes < options_.step_bytes) {
     const absl::StatusOr<const LocatedRecord*> current = reader.Current();
     if (is_emptied_ && IsSpoiled(current.status())) {
@@ -359,7 +363,14 @@ absl::StatusOr<bool> Compactor::CopySome() {
       stage_ = Stage::kNote;
       return false;
     }
-    SLIP_ASSIGN_OR_RETURN(const bool moved, Move(*located));
+    if (ahead.empty()) {
+      for (const LocatedRecord& each : reader.rest().subspan(0, kLookedAheadMax))
+        ahead.push_back(base::KeyIdOf(each.record.key));
+      keydir_->Prefetch(ahead);
+      std::reverse(ahead.begin(), ahead.end());
+    }
+    SLIP_ASSIGN_OR_RETURN(const bool moved, Move(*located, ahead.back()));
+    ahead.pop_back();
     if (moved) copied_bytes += located->record.bytes();
     if (IsChange(located->record.header)) seen_bytes_ += located->record.bytes();
     reader.Advance();
@@ -367,10 +378,9 @@ absl::StatusOr<bool> Compactor::CopySome() {
   return false;
 }
 
-absl::StatusOr<bool> Compactor::Move(const LocatedRecord& located) {
+absl::StatusOr<bool> Compactor::Move(const LocatedRecord& located, const base::KeyId& key_id) {
   const RecordHeader& header = located.record.header;
-  if (IsChange(header))
-    return records_->MoveIfNeeded(located.record, located.location, victim_age_);
+  if (IsChange(header)) return records_->MoveIfNeeded(located, key_id, victim_age_);
   if (!IsStreamCommit(header)) return false;
   SLIP_RETURN_IF_ERROR(records_->MoveCommit(located.record, located.location));
   return true;

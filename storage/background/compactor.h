@@ -20,6 +20,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/types/optional.h"
+#include "base/key_id.h"
 #include "storage/background/cold_search.h"
 #include "storage/background/evacuator.h"
 #include "storage/background/segment_table.h"
@@ -30,6 +31,7 @@
 #include "storage/log/log.h"
 #include "storage/log/log_segment.h"
 #include "storage/log/segment_reader.h"
+#include "storage/memory/keydir.h"
 
 namespace slipstream::storage {
 
@@ -58,11 +60,11 @@ class Compactor {
   // What the engine does for compaction. Called from Step alone, under no lock of the log.
   class Records {
    public:
-    // If `record`, which stands at `from` in a segment of `age`, is the current one of its key:
+    // If `located`, which stands in a segment of `age`, is the current record of `key_id`:
     // appends a copy of it and makes that the current one. Of a key that was collected it may
     // append a remnant. Returns whether it has appended. DATA_LOSS if it is current but known to be
     // damaged; FAILED_PRECONDITION if no segment can hold it; others as Log::EnsureRoom.
-    virtual absl::StatusOr<bool> MoveIfNeeded(const RecordView& record, const Location& from,
+    virtual absl::StatusOr<bool> MoveIfNeeded(const LocatedRecord& located, base::KeyId key_id,
                                               Age age) = 0;
     // Whether keys may have been collected.
     virtual bool HasFloor() = 0;
@@ -93,8 +95,8 @@ class Compactor {
 
   // All must outlive this, and the table be up to date. `gaps` are those of the manifest on disk.
   Compactor(FileSystem* fs, absl::string_view directory, const CompactorOptions& options, Log* log,
-            SegmentTable* table, ColdSearch* search, Evacuator* evacuator, Records* records,
-            std::vector<SegmentGap> gaps);
+            SegmentTable* table, KeyDir* keydir, ColdSearch* search, Evacuator* evacuator,
+            Records* records, std::vector<SegmentGap> gaps);
   Compactor(const Compactor&) = delete;
   Compactor& operator=(const Compactor&) = delete;
 
@@ -140,7 +142,8 @@ class Compactor {
   absl::StatusOr<bool> Advance() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void NoteSome() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::StatusOr<bool> CopySome() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  absl::StatusOr<bool> Move(const LocatedRecord& located) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::StatusOr<bool> Move(const LocatedRecord& located, const base::KeyId& key_id)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Drop() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Decide(const Manifest& manifest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   uint64_t LiveBytes(const SealedSegment& segment) const;
@@ -153,6 +156,7 @@ class Compactor {
   const CompactorOptions options_;
   Log* const log_;
   SegmentTable* const table_;
+  KeyDir* const keydir_;
   ColdSearch* const search_;
   Evacuator* const evacuator_;  // Takes the segments whose frames cannot be read.
   Records* const records_;

@@ -92,9 +92,10 @@ uint64_t EngineImpl::SlackBytes() {
   return slack_.bytes();
 }
 
-absl::StatusOr<bool> EngineImpl::MoveIfNeeded(const RecordView& record, const Location& from,
+absl::StatusOr<bool> EngineImpl::MoveIfNeeded(const LocatedRecord& located, base::KeyId key_id,
                                               Compactor::Age age) {
-  const base::KeyId key_id = base::KeyIdOf(record.key);
+  const RecordView& record = located.record;
+  const Location& from = located.location;
   for (;;) {
     SLIP_ASSIGN_OR_RETURN(const Held held, FindHolder(key_id, record, from));
     // Most of what a victim holds is dead: no copy is made, nor room for one, before that is known.

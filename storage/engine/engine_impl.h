@@ -155,7 +155,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::Status MakeMemory(const RecordBatch* batch) ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   absl::Status CheckpointAtEnd() ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   // Compaction; engine_compact.cc.
-  absl::StatusOr<bool> MoveIfNeeded(const RecordView&, const Location&, Compactor::Age) override;
+  absl::StatusOr<bool> MoveIfNeeded(const LocatedRecord&, base::KeyId, Compactor::Age) override;
   bool HasFloor() override { return floor().hlc != 0; }
   absl::Status MoveCommit(const RecordView& record, const Location& from) override;
   uint64_t ExpiredBytes(uint64_t segment_number) override;

@@ -29,7 +29,7 @@ constexpr double kWrittenPerStepMax = 8;
 // While a checkpoint is late, a step for each two times.
 constexpr double kWrittenPerStepOfCheckpoint = 2;
 // Each time that a writer wants the lock, the owner's thread may hold it, and wait for a core.
-constexpr uint64_t kCollectionStepsAtOnce = 8;
+constexpr uint64_t kCollectionStepsAtOnce = 2;
 
 // Returns how many times compaction_step_bytes a writer puts for each step that it takes, if
 // `debt_share` of the log is to be freed; 0: it takes none.

@@ -342,7 +342,7 @@ void EngineImpl::OpenLog(LogTail tail, base::Random rng) {
       CompactorOptions{.dead_share = options_.compaction_dead_share,
                        .step_bytes = options_.compaction_step_bytes,
                        .frame_bytes_target = options_.frame_bytes_target},
-      log_.get(), &segment_table_, &cold_search_, &evacuator_,
+      log_.get(), &segment_table_, &keydir_, &cold_search_, &evacuator_,
       static_cast<Compactor::Records*>(this), std::move(manifest_.gaps));
   scrubber_ = std::make_unique<Scrubber>(options_.scrub_step_bytes, log_.get(), &sorted_log_,
                                          &key_indexer_, static_cast<Scrubber::Records*>(this));

@@ -58,7 +58,9 @@ absl::StatusOr<absl::optional<LocatedEntry>> EngineImpl::MoveAway(const LocatedE
   const absl::StatusOr<CurrentRecord> current = ReadCurrent(located.entry.key_id, absl::nullopt);
   absl::Status moved = current.status();
   if (current.ok() && current->entry.has_value() && current->location == located.location)
-    moved = MoveIfNeeded(current->record, current->location, Compactor::Age::kYounger).status();
+    moved = MoveIfNeeded({current->record, current->location}, base::KeyIdOf(current->record.key),
+                         Compactor::Age::kYounger)
+                .status();
   SLIP_RETURN_IF_ERROR(status());
   if (absl::IsResourceExhausted(moved)) return moved;
   // A damaged record is in quarantine now. Any other that stays must not hold up compaction.

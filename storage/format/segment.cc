@@ -97,7 +97,7 @@ std::string TemporaryName(absl::string_view name) { return absl::StrCat(name, ".
 
 absl::Status WriteZeros(File* file, uint64_t begin, uint64_t end, ZeroWrites writes) {
   if (begin == end) return absl::OkStatus();
-  const uint64_t bytes_per_write = writes == ZeroWrites::kLong ? 1 << 20 : 128 << 10;
+  const uint64_t bytes_per_write = writes == ZeroWrites::kShort ? 128 << 10 : 1 << 20;
   AlignedBuffer zeros(std::min(bytes_per_write, end - begin));
   std::memset(zeros.data(), 0, zeros.capacity());
   for (uint64_t offset = begin; offset < end; offset += zeros.capacity()) {
@@ -114,9 +114,9 @@ absl::StatusOr<std::unique_ptr<File>> CreateSegment(FileSystem* fs, absl::string
   const std::string temporary_path = TemporaryName(path);
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<File> file,
                         fs->OpenDirect(temporary_path, OpenMode::kCreate));
-  absl::Status status =
-      writes == ZeroWrites::kNone ? file->Reserve(segment_bytes) : absl::UnimplementedError("");
-  if (absl::IsUnimplemented(status)) status = WriteZeros(file.get(), 0, segment_bytes, writes);
+  absl::Status status = writes == ZeroWrites::kNone
+                            ? file->Reserve(segment_bytes)
+                            : WriteZeros(file.get(), 0, segment_bytes, writes);
   if (status.ok()) status = fs->Rename(temporary_path, path);
   if (!status.ok()) {
     // The first error is the one to report; Open removes what is left here.

@@ -115,7 +115,7 @@ absl::optional<uint64_t> ParseSegmentFileName(absl::string_view name);
 std::string TemporaryName(absl::string_view name);
 
 // Long writes fill a file sooner. But a sync of another file waits for the one that the device has
-// begun, so short ones keep the slowest syncs quick. kNone takes File::Reserve where it can.
+// begun, so short ones keep the slowest syncs quick. kNone is File::Reserve, with its errors.
 enum class ZeroWrites { kLong, kShort, kNone };
 
 // Writes zeros to `file` from `begin` to `end`, multiples of kPageBytes, and makes them durable.

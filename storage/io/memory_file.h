@@ -21,6 +21,7 @@
 #include "absl/synchronization/mutex.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "storage/io/aligned_buffer.h"
 #include "storage/io/file_system.h"
 #include "storage/io/memory_file_system.h"
 
@@ -47,6 +48,13 @@ class MemoryFile : public File {
   ~MemoryFile() override { --fs_->open_file_count_; }
   MemoryFile(const MemoryFile&) = delete;
   MemoryFile& operator=(const MemoryFile&) = delete;
+
+  absl::Status Reserve(uint64_t bytes) override {
+    AlignedBuffer zeros(bytes);
+    std::memset(zeros.data(), 0, bytes);
+    SLIP_RETURN_IF_ERROR(Write(0, {zeros.data(), bytes}));
+    return SyncData();
+  }
 
   absl::Status Read(uint64_t offset, size_t count, char* destination) const override {
     fs_->read_hook_.Run();

@@ -383,12 +383,16 @@ absl::StatusOr<std::unique_ptr<LogSegment>> Log::MakeSegment(uint64_t bytes) {
   auto segment = std::make_unique<LogSegment>();
   segment->number = next_segment_number_;
   segment->bytes = bytes;
-  const ZeroWrites zero_writes =
-      counts_.HaveFramesBeenLong() ? ZeroWrites::kNone : options_.zero_writes;
-  absl::StatusOr<std::unique_ptr<File>> file =
-      CreateSegment(fs_, directory_, segment->number, segment->bytes, zero_writes);
-  if (IsShortOfDescriptors(file.status()) && used_.GiveUpDescriptors()) {
-    file = CreateSegment(fs_, directory_, segment->number, segment->bytes, zero_writes);
+  segment->is_reserved = reserve_policy_.Wants(counts_);
+  const auto create = [&] {
+    return CreateSegment(fs_, directory_, segment->number, segment->bytes,
+                         segment->is_reserved ? ZeroWrites::kNone : options_.zero_writes);
+  };
+  absl::StatusOr<std::unique_ptr<File>> file = create();
+  if (IsShortOfDescriptors(file.status()) && used_.GiveUpDescriptors()) file = create();
+  if (absl::IsUnimplemented(file.status()) && std::exchange(segment->is_reserved, false)) {
+    reserve_policy_.OnRefused();
+    file = create();
   }
   if (IsShortOfDescriptors(file.status())) return file.status();
   if (IsDiskFull(file.status())) {

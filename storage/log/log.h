@@ -1,8 +1,7 @@
 // Log: the append-only sequence of frames that is the node's single source of truth.
 //
-// Appending copies into the open frame and does no I/O; flushing writes the frames that were
-// sealed, one write each, and syncs; group commit follows: while some frames are on their way the
-// next one fills. Space is made ahead of need. What the bytes mean after a crash: log_recovery.h.
+// Appending copies into the open frame; flushing writes and syncs the sealed ones, while the next
+// one fills. Space is made ahead of need. What the bytes mean after a crash: log_recovery.h.
 //
 //   EnsureRoom   may do I/O; holds no lock that a reader or an appender needs
 //   TryAppend    under the caller's stripe locks and mutex_: memory only
@@ -38,6 +37,7 @@
 #include "storage/log/log_read.h"
 #include "storage/log/log_segment.h"
 #include "storage/log/pending_record.h"
+#include "storage/log/reserve_policy.h"
 #include "storage/log/used_segments.h"
 #include "storage/log/witness_pace.h"
 
@@ -236,13 +236,13 @@ class Log {
 
   std::atomic<Lsn> appended_lsn_;
   std::atomic<Lsn> durable_lsn_;
-  // The log before these positions is in its files, or durable.
-  std::atomic<uint64_t> written_position_;
-  std::atomic<uint64_t> durable_position_;
+  std::atomic<uint64_t> written_position_;    // The log before it is in its files,
+  std::atomic<uint64_t> durable_position_;    // or durable.
   std::atomic<bool> is_out_of_space_{false};  // Whether no_space_ is an error.
   std::atomic<bool> is_stalled_{false};  // What was appended last found no space to be written.
   std::atomic<uint64_t> headroom_bytes_{0};
   LogCounts counts_;
+  ReservePolicy reserve_policy_;
 };
 
 }  // namespace slipstream::storage

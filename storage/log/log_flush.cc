@@ -365,6 +365,13 @@ absl::StatusOr<bool> Log::Maintain() {
     if (prepared.ok()) return true;
     // A full disk may stay full for long; a witness needs no new segment.
     if (!absl::IsResourceExhausted(prepared)) return prepared;
+  } else if (reserve_policy_.Regrets(counts_)) {
+    absl::ReleasableMutexLock lock(&mutex_);
+    if (append_segment_ != nullptr && append_segment_->is_reserved) {
+      lock.Release();
+      SLIP_RETURN_IF_ERROR(StartNextSegment(0));
+      return true;
+    }
   }
   {
     absl::MutexLock flush_lock(&flush_mutex_);

@@ -5,7 +5,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <utility>
 
 #include "absl/types/optional.h"
 #include "storage/format/segment.h"
@@ -36,24 +35,10 @@ inline uint64_t FirstSegmentBytes(const LogOptions& options) {
 
 // As LogStats has them.
 struct LogCounts {
-  // Whether the frames since the last call were so long that the zeros of a segment would cost more
-  // than the slower syncs without them. One call at a time.
-  bool HaveFramesBeenLong() {
-    constexpr uint64_t kLongFrameBytes = 32 << 10;
-    constexpr uint64_t kFramesMin = 64;
-    const uint64_t all_bytes = appended_bytes + copied_bytes;
-    const uint64_t all_frames = frames;
-    const uint64_t new_bytes = all_bytes - std::exchange(judged_bytes, all_bytes);
-    const uint64_t new_frames = all_frames - std::exchange(judged_frames, all_frames);
-    return new_frames >= kFramesMin && new_bytes >= new_frames * kLongFrameBytes;
-  }
-
   std::atomic<uint64_t> frames{0};
   std::atomic<uint64_t> syncs{0};
   std::atomic<uint64_t> appended_bytes{0};
   std::atomic<uint64_t> copied_bytes{0};
-  uint64_t judged_bytes = 0;  // These two are as of that call.
-  uint64_t judged_frames = 0;
 };
 
 struct LogStats {

@@ -34,7 +34,8 @@ struct LogSegment {
   // Known when it takes no more frames.
   uint64_t end_offset = 0;
   Lsn last_lsn = 0;
-  bool damaged = false;  // Open reported damage of it.
+  bool damaged = false;      // Open reported damage of it.
+  bool is_reserved = false;  // In this life, by File::Reserve.
 
   std::atomic<uint64_t> record_bytes{0};  // Of its Puts and Deletes.
   // Something else than compaction's copies was appended: it may be packed more tightly.

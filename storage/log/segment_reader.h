@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "storage/format/frame.h"
 #include "storage/format/record.h"
 #include "storage/io/aligned_buffer.h"
@@ -38,6 +39,11 @@ class SegmentReader {
   // that do not apply, and ends of transactions, are left out. DATA_LOSS if the segment is not what
   // the log says it is; others as File::Read: then the next call tries again.
   absl::StatusOr<const LocatedRecord*> Current();
+
+  // The records of the present frame from the reader's place on.
+  absl::Span<const LocatedRecord> rest() const {
+    return absl::MakeConstSpan(records_).subspan(next_);
+  }
 
   // Goes to the next record; Current must have returned one since.
   void Advance() { ++next_; }

@@ -61,25 +61,30 @@ char* ChunkArena::Allocate() {
 }
 
 void ChunkArena::Free(char* chunk) {
-  {
-    absl::MutexLock lock(&mutex_);
-    if (!gives_back_ || warm_.size() < WarmMax()) {
-      warm_.push_back(chunk);
-      return;
-    }
+  absl::MutexLock lock(&mutex_);
+  warm_.push_back(chunk);
+  while (gives_back_ && warm_.size() > WarmMax()) {
+    chunk = warm_.back();
+    warm_.pop_back();
     // The system would make a huge page of it again, and so bring back what is given back.
     char* const region = chunk - OffsetInRegion(chunk);
-    if (huge_regions_.erase(region) != 0) (void)::madvise(region, kRegionBytes, MADV_NOHUGEPAGE);
+    const bool was_huge = huge_regions_.erase(region) != 0;
+    // Nobody else has it yet, so that nobody waits for the system. Locked memory (mlockall) cannot
+    // go back, and is used again all the same.
+    mutex_.Unlock();
+    if (was_huge) (void)::madvise(region, kRegionBytes, MADV_NOHUGEPAGE);
+    (void)::madvise(chunk, kChunkBytes, MADV_DONTNEED);
+    mutex_.Lock();
+    cold_.push_back(chunk);
   }
-  // Nobody else has it yet, so that nobody waits for the system. Locked memory (mlockall) cannot go
-  // back, and is used again all the same.
-  (void)::madvise(chunk, kChunkBytes, MADV_DONTNEED);
-  absl::MutexLock lock(&mutex_);
-  cold_.push_back(chunk);
 }
 
 size_t ChunkArena::WarmMax() const {
-  return std::min(kWarmMax, kWarmMaxPerRegion * regions_.size());
+  const size_t few = std::min(kWarmMax, kWarmMaxPerRegion * regions_.size());
+  if (regions_.size() <= kPlainRegionCount || regions_.size() > huge_bytes_max_ / kRegionBytes)
+    return few;
+  // To give back a part of a huge page breaks it up, and keys that expire come and go all the time.
+  return std::max(few, regions_.size() * kChunksPerRegion - warm_.size() - cold_.size());
 }
 
 void ChunkArena::MapRegion() {

@@ -36,7 +36,8 @@ class ChunkArena {
   // until Free, which must come before the arena's end.
   char* Allocate();
   // Takes back what Allocate returned. What is free takes no memory, but for 1 MiB or the 64th part
-  // of the most that ever was in use, if that is less.
+  // of the most that ever was in use, if that is less. While all is within the bytes of
+  // AllowHugePages, it may take as much as is in use.
   void Free(char* chunk);
 
  private:

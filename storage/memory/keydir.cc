@@ -79,6 +79,17 @@ std::vector<KeyDir::Lookup> KeyDir::FindMany(absl::Span<const base::KeyId> key_i
   return lookups;
 }
 
+void KeyDir::Prefetch(absl::Span<const base::KeyId> key_ids) {
+  StripeMask mask = 0;
+  for (const base::KeyId& key_id : key_ids) mask |= StripeOf(key_id.shard());
+  Exclusive locked(this, mask);
+  for (const IdTable::Part part :
+       {IdTable::Part::kBucket, IdTable::Part::kList, IdTable::Part::kItem}) {
+    for (const base::KeyId& key_id : key_ids)
+      locked.shard(key_id.shard()).table.Prefetch(key_id, part);
+  }
+}
+
 void KeyDir::Visit(const base::KeyRange& range,
                    absl::FunctionRef<bool(const LocatedEntry&)> visit) {
   for (int index = range.first.shard(); index <= range.last.shard(); ++index) {

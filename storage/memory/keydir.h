@@ -99,6 +99,9 @@ class KeyDir {
   // waited for at once.
   std::vector<Lookup> FindMany(absl::Span<const base::KeyId> key_ids);
 
+  // Has the processor fetch the entries of a few keys, for look-ups that are about to follow.
+  void Prefetch(absl::Span<const base::KeyId> key_ids);
+
   // Calls `visit` as KeyDirShard::Visit does for what is in memory, for all shards of `range`, each
   // in one moment.
   void Visit(const base::KeyRange& range, absl::FunctionRef<bool(const LocatedEntry&)> visit);
