@@ -294,8 +294,7 @@ EdgeSide::Facts LocalSide::facts() const {
           .floor = store.floor().hlc,
           .wants_floor = store.floors().wants_floor(),
           .grace = service_->replica->options().expired_grace,
-          .is_new = store.engine().recovery_report().created &&
-                    service_->replica->options().peers.empty()};
+          .is_new = store.is_new() && service_->replica->options().peers.empty()};
 }
 
 std::vector<std::string> LocalSide::DamagedKeys(const storage::ListRange& range) const {

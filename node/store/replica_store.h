@@ -81,6 +81,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   // These five are the engine's, for those who must not read it past the ReadView.
   base::ActorId actor() const { return engine_->actor(); }
   uint64_t node_id() const { return engine_->node_id(); }
+  bool is_new() const { return engine_->recovery_report().created; }  // This process has made it.
   storage::Floor floor() const { return engine_->floor(); }
   storage::Lsn durable_lsn() const { return engine_->durable_lsn(); }
   void SpareExpired(const storage::ListRange& range, base::Hlc after) {

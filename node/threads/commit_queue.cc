@@ -8,8 +8,8 @@
 #include "absl/types/optional.h"
 #include "base/error_reason.h"
 #include "gossip/marks/disk_state.h"
-#include "node/threads/late_wakes.h"
 #include "node/threads/real_clock.h"
+#include "node/threads/round/late_wakes.h"
 
 namespace slipstream::node {
 namespace {

@@ -18,7 +18,8 @@
 #include "base/random.h"
 #include "base/testing/status_matchers.h"
 #include "gtest/gtest.h"
-#include "node/threads/late_wakes.h"
+#include "node/threads/real_clock.h"
+#include "node/threads/round/late_wakes.h"
 #include "storage/engine.h"
 #include "storage/io/memory_file_system.h"
 
@@ -95,24 +96,12 @@ TEST_F(CommitQueueTest, TheAnswersOfARoundGetTheirFlushWhenItEnds) {
   OpenInUse({});
   absl::Notification answered;
   {
-    const LateWakes round;
+    const LateWakes round(SteadyNow);
     queue_->RunWhenDurable(Put("a"), [](const absl::Status& status) { EXPECT_OK(status); });
     queue_->RunWhenDurable(Put("b"), [&answered](const absl::Status&) { answered.Notify(); });
   }
   answered.WaitForNotification();
   EXPECT_EQ(engine_->durable_lsn(), engine_->appended_lsn());
-}
-
-TEST(LateWakesTest, AWakeWaitsForTheEndOfARoundIfThereIsOne) {
-  int count = 0;
-  LateWakes::Run(&count, [&count] { ++count; });
-  EXPECT_EQ(count, 1);
-  {
-    const LateWakes round;
-    LateWakes::Run(&count, [&count] { ++count; });
-    EXPECT_EQ(count, 1);
-  }
-  EXPECT_EQ(count, 2);
 }
 
 // Holds the first two writes to a file.

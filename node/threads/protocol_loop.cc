@@ -11,7 +11,7 @@
 #include "base/check.h"
 #include "node/messages/peer_messages.h"
 #include "node/replica/replica_types.h"
-#include "node/threads/late_wakes.h"
+#include "node/threads/round/late_wakes.h"
 #include "storage/io/shared_thread.h"
 
 namespace slipstream::node {

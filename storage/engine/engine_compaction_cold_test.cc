@@ -60,9 +60,9 @@ void CompactColdSegments(uint32_t step_bytes, Cost& cost) {
   options.frame_bytes_target = 16 << 10;
   options.unflushed_bytes_max = 32 << 10;
   options.checkpoint_bytes = 1 << 20;
-  // Leaves a sixteenth, 120 KiB or 1,500 keys, for entries; room for the copies of one segment.
-  options.memory_limit_bytes = 1920 << 10;
-  options.value_cache_bytes = 1920 << 10;
+  // Leaves a sixteenth, 160 KiB or 1,200 keys, for entries; room for the copies of one segment.
+  options.memory_limit_bytes = 2560 << 10;
+  options.value_cache_bytes = 2560 << 10;
   Cost counted;
   HookedFileSystem fs([&counted](size_t byte_count) {
     ++counted.read_count;

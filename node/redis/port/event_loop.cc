@@ -6,7 +6,8 @@
 #include <utility>
 
 #include "base/check.h"
-#include "node/threads/late_wakes.h"
+#include "node/threads/real_clock.h"
+#include "node/threads/round/late_wakes.h"
 
 namespace slipstream::node::redis {
 
@@ -42,7 +43,7 @@ EventLoop::~EventLoop() {
 
 void EventLoop::Run() {
   do {
-    const LateWakes round;
+    const LateWakes round(SteadyNow);
     SLIP_CHECK(event_base_loop(base_, EVLOOP_ONCE) >= 0);
   } while (event_base_got_break(base_) == 0 && event_base_got_exit(base_) == 0);
 }

@@ -1,8 +1,8 @@
 // LateWakes: lets a thread that serves many clients in one round wake other threads once, at the
 // end of that round. Each wake costs a switch between threads, and the woken one then finds more to
 // do.
-#ifndef SLIPSTREAM_NODE_THREADS_LATE_WAKES_H_
-#define SLIPSTREAM_NODE_THREADS_LATE_WAKES_H_
+#ifndef SLIPSTREAM_NODE_THREADS_ROUND_LATE_WAKES_H_
+#define SLIPSTREAM_NODE_THREADS_ROUND_LATE_WAKES_H_
 
 #include <utility>
 
@@ -19,7 +19,8 @@ class LateWakes {
   // In a long round, the next call of Run makes the wakes that have waited so long.
   static constexpr absl::Duration kDelayMax = absl::Microseconds(500);
 
-  LateWakes();
+  // `now` reads a steady clock.
+  explicit LateWakes(absl::Duration (*now)());
   ~LateWakes();
   LateWakes(const LateWakes&) = delete;
   LateWakes& operator=(const LateWakes&) = delete;
@@ -34,9 +35,10 @@ class LateWakes {
   void RunAll();
 
   absl::InlinedVector<std::pair<const void*, absl::AnyInvocable<void()>>, 2> wakes_;
-  absl::Duration due_at_;  // By the steady clock.
+  absl::Duration (*const now_)();
+  absl::Duration due_at_;
 };
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_THREADS_LATE_WAKES_H_
+#endif  // SLIPSTREAM_NODE_THREADS_ROUND_LATE_WAKES_H_

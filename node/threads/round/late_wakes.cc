@@ -1,4 +1,4 @@
-#include "node/threads/late_wakes.h"
+#include "node/threads/round/late_wakes.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,6 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/time/time.h"
 #include "base/check.h"
-#include "node/threads/real_clock.h"
 
 namespace slipstream::node {
 namespace {
@@ -15,7 +14,9 @@ thread_local LateWakes* round_of_thread = nullptr;
 
 }  // namespace
 
-LateWakes::LateWakes() { SLIP_CHECK(std::exchange(round_of_thread, this) == nullptr); }
+LateWakes::LateWakes(absl::Duration (*now)()) : now_(now) {
+  SLIP_CHECK(std::exchange(round_of_thread, this) == nullptr);
+}
 
 LateWakes::~LateWakes() {
   round_of_thread = nullptr;
@@ -27,7 +28,7 @@ bool LateWakes::IsOn() { return round_of_thread != nullptr; }
 void LateWakes::Run(const void* sleeper, absl::AnyInvocable<void()> wake) {
   if (!IsOn()) return wake();
   LateWakes& round = *round_of_thread;
-  const absl::Duration now = SteadyNow();
+  const absl::Duration now = round.now_();
   if (round.wakes_.empty()) round.due_at_ = now + kDelayMax;
   const auto is_its = [sleeper](const auto& each) { return each.first == sleeper; };
   if (std::ranges::none_of(round.wakes_, is_its))
