@@ -128,7 +128,9 @@ absl::StatusOr<ExitCode> PublishRenewals(const AuthorityDirectory& authority,
     const v1::EdgeStatus& edge = fleet.edges(index);
     const std::string& key_id = edge.report().certificate_key_id();
     if (key_id.empty() || (!names.empty() && !edges.contains(edge.name()))) continue;
-    const bool is_left_out = edges.contains(edge.name()) && !renewed_key_ids.contains(key_id);
+    const bool has_ended = edge.certificate_expires_at_ms() < fleet.clock_ms();
+    const bool is_left_out =
+        (edges.contains(edge.name()) || has_ended) && !renewed_key_ids.contains(key_id);
     if (is_left_out || IsLockedOut(edge, authority, fleet.clock_ms()))
       missed.push_back(LabelOfEdge(fleet, index));
   }

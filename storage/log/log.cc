@@ -383,7 +383,7 @@ absl::StatusOr<std::unique_ptr<LogSegment>> Log::MakeSegment(uint64_t bytes) {
   auto segment = std::make_unique<LogSegment>();
   segment->number = next_segment_number_;
   segment->bytes = bytes;
-  segment->is_reserved = reserve_policy_.Wants(counts_);
+  segment->is_reserved = bytes == options_.segment_bytes && reserve_policy_.Wants(counts_);
   const auto create = [&] {
     return CreateSegment(fs_, directory_, segment->number, segment->bytes,
                          segment->is_reserved ? ZeroWrites::kNone : options_.zero_writes);

@@ -14,9 +14,11 @@ namespace slipstream::storage {
 // Thread-safe.
 class ReservePolicy {
  public:
-  // Whether the frames since the last call have been long.
+  // Whether the frames have been long before each of the last three calls: no short burst does
+  // that.
   bool Wants(const LogCounts& counts) {
-    return !is_refused_ && making_.MeanBytes(counts, 64) >= kLongFrameBytes;
+    long_count_ = making_.MeanBytes(counts, 64) >= kLongFrameBytes ? long_count_ + 1 : 0;
+    return !is_refused_ && long_count_ >= 3;
   }
   // Whether the last few hundred have been short, so that the log should leave such a segment.
   bool Regrets(const LogCounts& counts) {
@@ -45,6 +47,7 @@ class ReservePolicy {
 
   Meter making_;
   Meter using_;
+  std::atomic<uint64_t> long_count_ = 0;
   std::atomic<bool> is_refused_ = false;  // By the file system.
 };
 

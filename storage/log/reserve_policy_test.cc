@@ -48,8 +48,13 @@ class ReservePolicyTest : public ::testing::Test {
 
 TEST_F(ReservePolicyTest, ShortFramesFillTheirSegment) { EXPECT_EQ(WriteFrames(1500, 10), 1); }
 
+TEST_F(ReservePolicyTest, SoTheyDoAfterAShortBurst) {
+  WriteFrames(280, 60 << 10);
+  EXPECT_EQ(WriteFrames(1200, 10), 0);
+}
+
 TEST_F(ReservePolicyTest, ShortFramesLeaveTheSegmentsThatLongOnesHaveReserved) {
-  WriteFrames(400, 60 << 10);
+  WriteFrames(700, 60 << 10);
   EXPECT_GE(WriteFrames(1200, 10), 2);
   EXPECT_EQ(WriteFrames(600, 10), 0);
 }
