@@ -33,10 +33,15 @@ void Fence::Load(uint64_t cluster_id, Executor::Task then) {
 void Fence::LoadPairing(Executor::Task then) {
   const auto take =
       [this, then = std::move(then)](const absl::StatusOr<std::vector<MaybeContent>>& read) {
-        if (absl::IsDataLoss(read.status())) return then();
+        if (absl::IsDataLoss(read.status())) {
+          // Else a read that fails for a moment would stop the upload until somebody resumes it.
+          if (mirrored_.uploads()) pairing_ = state_.last_pairing;
+          return then();
+        }
         if (!read.ok()) return sides_.callbacks.End(read.status());
         stored_ = {{pairing_key_, read->front()}};
         if (read->front().has_value()) pairing_ = ParsePairing(read->front()->value);
+        state_.last_pairing = pairing_;
         then();
       };
   sides_.edge.Read({pairing_key_}, gossip::Level::kQuorum, sides_.callbacks.OnOutcome(take));
@@ -70,7 +75,7 @@ void Fence::Store(const Pairing& pairing, Executor::Task then) {
                           .is_urgent = true};
   stored_ = batch.writes;
   const auto take = [this, pairing, then = std::move(then)](const MirrorSide::Written&) {
-    pairing_ = pairing;
+    pairing_ = state_.last_pairing = pairing;
     then();
   };
   sides_.edge.Write(std::move(batch), sides_.callbacks.OnSuccess(take));

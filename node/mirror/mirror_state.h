@@ -144,6 +144,7 @@ struct MirrorState {
   absl::Status resume_error = {};             // Why the last one was given up,
   MergeQuestions questions = {};              // and what it has left open.
   MirrorStage stage = MirrorStage::kCopying;  // As in its pairing, or ahead of that.
+  absl::optional<Pairing> last_pairing = {};  // As this process has last read or stored it.
 
   // The rest is of an upload. The first four are as in its pairing, or ahead of that.
   bool keeps = false;

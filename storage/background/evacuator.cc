@@ -12,6 +12,10 @@ namespace {
 
 // What the device did not give is tried again after so many steps with nothing else to do.
 constexpr uint64_t kLooksPerEvacuationTry = 1024;
+constexpr int kVainWalksMax = 3;
+constexpr uint64_t kFirstPauseLooks = 8;
+// Damage that comes so many looks after the pause is another accident.
+constexpr uint64_t kQuietLooks = 256;
 
 }  // namespace
 
@@ -38,12 +42,33 @@ absl::StatusOr<bool> Evacuator::Step(uint64_t step_bytes, Records& records) {
   for (const uint64_t number : damage_->TakeSegments()) {
     if (!staying_.contains(number)) wanted_.insert(number);
   }
-  if (wanted_.empty()) return has_ended ? true : LookAtStaying(records);
+  const auto end = idle_count_ < PauseCount() ? wanted_.lower_bound(copies_begin_) : wanted_.end();
+  if (end == wanted_.begin()) {
+    SLIP_ASSIGN_OR_RETURN(const bool has_more, has_ended ? true : LookAtStaying(records));
+    if (!has_more) ++idle_count_;
+    return has_more;
+  }
+  const uint64_t last = *std::prev(end);
   // Else records could arrive there behind the walk.
-  SLIP_RETURN_IF_ERROR(records.Seal(*wanted_.rbegin()));
-  walked_ = std::exchange(wanted_, {});
+  SLIP_ASSIGN_OR_RETURN(const uint64_t open, records.Seal(last));
+  if (last >= copies_begin_) {
+    const bool was_quiet = idle_count_ > kQuietLooks + 2 * PauseCount();
+    vain_count_ = was_quiet ? 0 : vain_count_ + 1;
+    idle_count_ = 0;
+  }
+  if (end == wanted_.end()) copies_begin_ = open;
+  walked_ = {wanted_.begin(), end};
+  wanted_.erase(wanted_.begin(), end);
   next_key_id_ = base::KeyId{};
   return true;
+}
+
+// A device that cannot give back the copies either would be filled with copies of them. So the
+// pause doubles each time that they need a walk themselves.
+uint64_t Evacuator::PauseCount() const {
+  constexpr int kShiftMax = 30;
+  if (vain_count_ < kVainWalksMax) return 0;
+  return kFirstPauseLooks << std::min(vain_count_ - kVainWalksMax, kShiftMax);
 }
 
 // One entry that stays keeps its segment, so the others need no look meanwhile.

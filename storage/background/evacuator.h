@@ -37,8 +37,8 @@ class Evacuator {
     // Copies the record of an entry to the end of the log, if it is still current and can be read.
     // Returns the entry if it still points to the old place.
     virtual absl::StatusOr<absl::optional<LocatedEntry>> MoveAway(const LocatedEntry& located) = 0;
-    // Sees to it that nothing more is appended to a segment.
-    virtual absl::Status Seal(uint64_t segment_number) = 0;
+    // Sees to it that nothing more is appended to a segment. Returns the one that is appended to.
+    virtual absl::StatusOr<uint64_t> Seal(uint64_t segment_number) = 0;
 
    protected:
     ~Records() = default;
@@ -59,6 +59,7 @@ class Evacuator {
   void Forget(uint64_t segment_number) { staying_.erase(segment_number); }
 
  private:
+  uint64_t PauseCount() const;
   absl::StatusOr<bool> LookAtStaying(Records& records);
 
   FoundDamage* const damage_;
@@ -68,7 +69,10 @@ class Evacuator {
   std::vector<LocatedEntry> found_;          // The entries whose records are yet to be moved.
   // For each segment that was walked, the entries whose records could not be moved.
   std::map<uint64_t, std::vector<LocatedEntry>> staying_;
-  uint64_t look_count_ = 0;  // At those.
+  uint64_t look_count_ = 0;             // At those.
+  uint64_t copies_begin_ = UINT64_MAX;  // The first segment with copies of the last walk.
+  int vain_count_ = 0;                  // Walks in a row for segments with such copies.
+  uint64_t idle_count_ = 0;             // Steps with nothing to do since the last of them.
 };
 
 }  // namespace slipstream::storage

@@ -179,7 +179,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   // Scrubbing; engine_scrub.cc.
   absl::StatusOr<bool> StepEvacuator() ABSL_EXCLUSIVE_LOCKS_REQUIRED(maintain_mutex_);
   absl::StatusOr<absl::optional<LocatedEntry>> MoveAway(const LocatedEntry& located) override;
-  absl::Status Seal(uint64_t segment_number) override;
+  absl::StatusOr<uint64_t> Seal(uint64_t segment_number) override;
   bool Agrees(const RecordView& record, const Location& location) override;
   absl::StatusOr<absl::optional<base::KeyId>> VisitFrom(
       const base::KeyId& first, absl::FunctionRef<bool(const LocatedEntry&)> visit) override;

@@ -71,10 +71,12 @@ absl::StatusOr<absl::optional<LocatedEntry>> EngineImpl::MoveAway(const LocatedE
   return now;
 }
 
-absl::Status EngineImpl::Seal(uint64_t segment_number) {
-  if (segment_number < log_->append_position().segment_number) return absl::OkStatus();
-  if (!log_->HasPreparedEnough()) return absl::ResourceExhaustedError("only the reserve is left");
-  return log_->StartNextSegment(0);
+absl::StatusOr<uint64_t> EngineImpl::Seal(uint64_t segment_number) {
+  if (segment_number >= log_->append_position().segment_number) {
+    if (!log_->HasPreparedEnough()) return absl::ResourceExhaustedError("only the reserve is left");
+    SLIP_RETURN_IF_ERROR(log_->StartNextSegment(0));
+  }
+  return log_->append_position().segment_number;
 }
 
 bool EngineImpl::Agrees(const RecordView& record, const Location& location) {

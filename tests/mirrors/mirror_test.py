@@ -119,6 +119,17 @@ class CopyTest(TestCase):
     cluster.wait_for_outcome("OK", edge.get, b"config/at_edge")
     self.assertEqual({key: edge.get(key).value for key in keys}, keys)
 
+  def test_a_damaged_pairing_stops_no_upload_of_an_edge_that_keeps_running(self):
+    edge = self.start_edge("--value-cache=0")
+    edge.put(b"shop/a", b"1")
+    self.assert_mirrored(edge, self.hub)
+    self.hub.stop()
+    harness.damage(edge, edge.get(b"mirrored:shop/").value)
+    cluster.wait_for_outcome("RECORD_DAMAGED", edge.get, b"mirrored:shop/")
+    self.hub.start()
+    edge.put(b"shop/b", b"2")
+    self.assert_mirrored(edge, self.hub)
+
   def test_a_damaged_pairing_holds_no_download_up(self):
     self.hub.put(b"config/a", b"1")
     edge = self.start_edge("--value-cache=0")
