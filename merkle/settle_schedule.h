@@ -17,8 +17,8 @@ class SettleSchedule {
   // A node is busy from so many changes in a period on, until a whole period has had fewer.
   static constexpr absl::Duration kPeriod = absl::Milliseconds(200);
   static constexpr uint64_t kBusyChangeCount = 20;
-  // A busy node hashes so many entries a second, which takes about a hundredth of a core.
-  static constexpr double kBusyEntriesPerSecond = 10'000;
+  // A busy node hashes so many entries a second, which takes some thousandths of a core.
+  static constexpr double kBusyEntriesPerSecond = 2'000;
   // For this share of the time, settling may have its one read under way.
   static constexpr double kBusyDiskShare = 0.1;
   static constexpr double kQuietDiskShare = 0.5;

@@ -28,6 +28,7 @@
 #include "node/peer/peer_client.h"
 #include "node/peer/peer_connection.h"
 #include "node/peer/peer_service.h"
+#include "node/peer/push_lanes.h"
 #include "node/redis/port/port.h"
 #include "node/report/admin_service.h"
 #include "node/report/condition_board.h"
@@ -252,12 +253,14 @@ absl::Status Server::Listen() {
                                      : security()->ForServer(options_.on_client_refused));
   services_.push_back(MakeKvService(&serving_));
   services_.push_back(MakeAdminService(&admin_serving_));
-  services_.push_back(MakePeerService(&peer_serving_, &peers_->back_channels()));
+  push_lanes_ = std::make_unique<PushLanes>(&peer_serving_, builder);
+  services_.push_back(MakePeerService(&peer_serving_, &peers_->back_channels(), push_lanes_.get()));
   for (const std::unique_ptr<grpc::Service>& service : services_) {
     builder.RegisterService(service.get());
   }
   grpc_server_ = builder.BuildAndStart();
   if (grpc_server_ == nullptr) return absl::InternalError("gRPC does not start");
+  push_lanes_->Start();
   AnnounceServices(*grpc_server_);
   const uint64_t edge_seed = rng_.Next();
   protocol_ = std::make_unique<ProtocolLoop>(replica_.get(), commits_.get(), peers_.get());
@@ -311,6 +314,7 @@ void Server::FollowConditions() {
   const bool hangs = disk == gossip::DiskState::kHanging;
   // The gates refuse, as the workers behind them may all be waiting for the disk.
   for (CallGate* const gate : {&peer_gate_, &admin_gate_}) gate->set_disk_hangs(hangs);
+  push_lanes_->set_disk_hangs(hangs);
   if (hangs) commits_->NoteHang();
   protocol_->Wake();
 }
@@ -354,6 +358,7 @@ absl::Status Server::Drain() {
     if (acceptor_->CountConnections().open_count > 0) gate_.Linger(options_.drain_linger);
     acceptor_->CutStalled(kLastStallMax);  // gRPC does not shut down while one of its writes waits.
     grpc_server_->Shutdown(absl::ToChronoTime(WallNow()));
+    push_lanes_->Stop();
   }
   if (replica_ == nullptr) return absl::OkStatus();
   // No call is left but those of back channels, which may wait on the protocol path. What the node

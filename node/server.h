@@ -55,6 +55,7 @@ class Service;
 namespace slipstream::node {
 
 class PeerClient;
+class PushLanes;
 class DiskMonitor;
 class LocalEdge;
 
@@ -223,6 +224,7 @@ class Server {
   Serving peer_serving_;
   Serving admin_serving_;
   Serving background_serving_;
+  std::unique_ptr<PushLanes> push_lanes_;
   std::vector<std::unique_ptr<grpc::Service>> services_;
   std::unique_ptr<grpc::Server> grpc_server_;
   std::unique_ptr<ConnectionAcceptor> acceptor_;

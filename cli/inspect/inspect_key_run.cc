@@ -25,15 +25,8 @@ using storage::KeyRunHeader;
 using storage::KeyState;
 
 std::string StateWord(KeyState state) {
-  switch (state) {
-    case KeyState::kGone:
-      return "gone";
-    case KeyState::kLive:
-      return "live";
-    case KeyState::kMayExpire:
-      break;
-  }
-  return "may expire";
+  if (storage::MayExpire(state)) return "may expire";
+  return state == KeyState::kGone ? "gone" : "live";
 }
 
 class KeyRunInspector {
@@ -157,7 +150,7 @@ class KeyRunInspector {
     for (size_t i = 0; i < keys.size(); ++i) {
       const KeyState state = keys.state(i);
       if (state == KeyState::kGone) ++gone_count_;
-      if (state == KeyState::kMayExpire) ++may_expire_count_;
+      if (storage::MayExpire(state)) ++may_expire_count_;
       if (!options_.records || !keys_.TakesRow(options_.limit)) continue;
       keys_.AddRow({offset, InspectKey{std::string(keys.key(i))}, StateWord(state)},
                    options_.limit);

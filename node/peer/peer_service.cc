@@ -12,6 +12,7 @@
 #include "node/messages/peer_messages.h"
 #include "node/peer/back_channels.h"
 #include "node/peer/incoming_pushes.h"
+#include "node/peer/push_lanes.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/unary_call.h"
 #include "node/service/serial_call.h"
@@ -34,13 +35,17 @@ using RepairMethods = Stubs::WithCallbackMethod_ListChanges<Stubs::WithCallbackM
 using EpochMethods = Stubs::WithCallbackMethod_ChooseEpoch<
     Stubs::WithCallbackMethod_Forward<Stubs::WithCallbackMethod_Confirm<RepairMethods>>>;
 using PushMethods =
-    Stubs::WithRawCallbackMethod_PushRecords<Stubs::WithRawCallbackMethod_PushStream<EpochMethods>>;
+    Stubs::WithRawCallbackMethod_PushRecords<Stubs::WithRawMethod_PushStream<EpochMethods>>;
 
 // Thread-safe.
 class PeerService final : public PushMethods {
  public:
-  PeerService(const Serving* serving, BackChannels* back_channels)
-      : serving_(*serving), back_channels_(*back_channels) {}
+  PeerService(const Serving* serving, BackChannels* back_channels, PushLanes* lanes)
+      : serving_(*serving), back_channels_(*back_channels) {
+    lanes->set_request([this](IncomingPushes& pushes, auto* queue, void* tag) {
+      RequestPushStream(pushes.context(), pushes.stream(), queue, queue, tag);
+    });
+  }
 
   grpc::ServerUnaryReactor* ExchangeRoots(grpc::CallbackServerContext* context,
                                           const v1::ExchangeRootsRequest* request,
@@ -64,10 +69,6 @@ class PeerService final : public PushMethods {
                                         const grpc::ByteBuffer* request,
                                         grpc::ByteBuffer* response) override {
     return ServePush(&serving_, context, request, response);
-  }
-
-  PushStreamReactor* PushStream(grpc::CallbackServerContext* context) override {
-    return ServePushStream(&serving_, context);
   }
 
   grpc::ServerUnaryReactor* AskStanding(grpc::CallbackServerContext* context,
@@ -163,9 +164,9 @@ class PeerService final : public PushMethods {
 
 }  // namespace
 
-std::unique_ptr<grpc::Service> MakePeerService(const Serving* serving,
-                                               BackChannels* back_channels) {
-  return std::make_unique<PeerService>(serving, back_channels);
+std::unique_ptr<grpc::Service> MakePeerService(const Serving* serving, BackChannels* back_channels,
+                                               PushLanes* lanes) {
+  return std::make_unique<PeerService>(serving, back_channels, lanes);
 }
 
 }  // namespace slipstream::node

@@ -14,9 +14,11 @@ class Service;
 namespace slipstream::node {
 
 class BackChannels;
+class PushLanes;
 
-// Both must outlive the service.
-std::unique_ptr<grpc::Service> MakePeerService(const Serving* serving, BackChannels* back_channels);
+// All must outlive the service.
+std::unique_ptr<grpc::Service> MakePeerService(const Serving* serving, BackChannels* back_channels,
+                                               PushLanes* lanes);
 
 }  // namespace slipstream::node
 

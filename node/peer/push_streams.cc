@@ -1,6 +1,7 @@
 #include "node/peer/push_streams.h"
 
 #include <algorithm>
+#include <atomic>
 #include <deque>
 #include <utility>
 
@@ -10,7 +11,6 @@
 #include "grpcpp/support/client_callback.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/connection_cause.h"
-#include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
 #include "node/threads/real_clock.h"
 
@@ -26,9 +26,7 @@ class PushStreams::Outgoing final
       : owner_(*owner),
         endpoint_(std::move(endpoint)),
         connection_(std::move(connection)),
-        scope_(first.caller.scope),
-        deadline_(closes_at_ + first.timeout) {
-    context_.set_deadline(DeadlineAfter(kPushStreamTime + first.timeout));
+        scope_(first.caller.scope) {
     AddCaller(first.caller, context_);
     grpc::TemplatedGenericStub<grpc::ByteBuffer, v1::PushRecordsResponse>(connection_->channel)
         .PrepareBidiStreamingCall(
@@ -36,19 +34,34 @@ class PushStreams::Outgoing final
             grpc::StubOptions(), this);
     AddHold();
     StartRead(&response_);
-    pushes_.push_back(std::move(first));
+    Add(std::move(first));
     WriteNext();
   }
 
   // Takes `push` over and returns true, or else takes none any more.
   bool Take(const PeerConnection* connection, Push& push) ABSL_LOCKS_EXCLUDED(mutex_) {
     absl::MutexLock lock(&mutex_);
-    is_open_ = is_open_ && may_write_ && connection == connection_.get() &&
-               push.caller.scope == scope_ &&
-               SteadyNow() < std::min(closes_at_, deadline_ - push.timeout);
-    if (is_open_) pushes_.push_back(std::move(push));
+    is_open_ =
+        is_open_ && may_write_ && connection == connection_.get() && push.caller.scope == scope_;
+    if (is_open_) Add(std::move(push));
     WriteNext();
     return is_open_;
+  }
+
+  // Closes the stream if it is old or idle. Returns whether it has to be cancelled, as an answer is
+  // overdue, be it the last one, which ends a closed stream.
+  bool Look(absl::Duration now) ABSL_LOCKS_EXCLUDED(mutex_) {
+    absl::MutexLock lock(&mutex_);
+    const bool is_idle = pushes_.empty() && now >= last_push_at_ + kPushStreamIdleTime;
+    is_open_ = is_open_ && !is_idle && now < closes_at_;
+    WriteNext();
+    const auto is_past = [now](absl::Duration deadline) { return deadline <= now; };
+    if (std::ranges::any_of(deadlines_, is_past) ||
+        now >= last_push_at_ + kPushStreamTime + timeout_) {
+      is_open_ = false;
+      is_overdue_ = true;
+    }
+    return is_overdue_;
   }
 
   std::deque<Push> TakeUnanswered() ABSL_LOCKS_EXCLUDED(mutex_) {
@@ -77,6 +90,7 @@ class PushStreams::Outgoing final
     }
     Push push = std::move(pushes_.front());
     pushes_.pop_front();
+    deadlines_.pop_front();
     --sent_count_;
     lock.Release();
     push.done(std::exchange(response_, {}));
@@ -84,11 +98,21 @@ class PushStreams::Outgoing final
   }
 
   void OnDone(const grpc::Status& status) override {
+    if (is_overdue_)
+      return owner_.Remove(
+          this, FromGrpcStatus({grpc::DEADLINE_EXCEEDED, "Deadline Exceeded"}, context_));
     owner_.Remove(
         this, status.ok() ? absl::UnavailableError(kCauseLost) : FromGrpcStatus(status, context_));
   }
 
  private:
+  void Add(Push push) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    last_push_at_ = SteadyNow();
+    timeout_ = push.timeout;
+    deadlines_.push_back(last_push_at_ + timeout_);
+    pushes_.push_back(std::move(push));
+  }
+
   void WriteNext() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     if (is_writing_ || !may_write_) return;
     if (sent_count_ < pushes_.size()) {
@@ -107,13 +131,16 @@ class PushStreams::Outgoing final
       connection_;  // Shared with PeerClient, which may replace it.
   const absl::optional<Scope> scope_;
   const absl::Duration closes_at_ = SteadyNow() + kPushStreamTime;
-  const absl::Duration deadline_;
+  std::atomic<bool> is_overdue_ = false;
   grpc::ClientContext context_;
   v1::PushRecordsResponse response_;  // Of gRPC while it is being read.
 
   absl::Mutex mutex_;
-  std::deque<Push> pushes_ ABSL_GUARDED_BY(mutex_);  // Those without a response.
-  size_t sent_count_ ABSL_GUARDED_BY(mutex_) = 0;    // Of the first of them.
+  std::deque<Push> pushes_ ABSL_GUARDED_BY(mutex_);               // Those without a response.
+  size_t sent_count_ ABSL_GUARDED_BY(mutex_) = 0;                 // Of the first of them.
+  std::deque<absl::Duration> deadlines_ ABSL_GUARDED_BY(mutex_);  // Of those pushes.
+  absl::Duration last_push_at_ ABSL_GUARDED_BY(mutex_);
+  absl::Duration timeout_ ABSL_GUARDED_BY(mutex_);  // Of that push.
   grpc::ByteBuffer request_ ABSL_GUARDED_BY(mutex_);
   bool is_open_ ABSL_GUARDED_BY(mutex_) = true;
   bool may_write_ ABSL_GUARDED_BY(mutex_) = true;
@@ -136,6 +163,7 @@ absl::Status PushStreams::TrySend(const std::string& endpoint,
   auto* const stream = new Outgoing(this, endpoint, connection, std::move(push));
   peer.stream = stream;
   streams_.insert(stream);
+  changed_.Notify();
   lock.Release();
   stream->StartCall();
   return absl::OkStatus();
@@ -166,11 +194,26 @@ void PushStreams::Keep(absl::FunctionRef<bool(const std::string&)> is_wanted) {
   }
 }
 
-void PushStreams::Stop() {
+void PushStreams::Watch() {
   absl::MutexLock lock(&mutex_);
-  stopping_ = true;
-  for (Outgoing* const stream : streams_) stream->Cancel();
-  mutex_.Await(absl::Condition(this, &PushStreams::IsIdle));
+  while (!changed_.Await(&mutex_, absl::Condition(&stopping_), kPushWatchPeriod)) {
+    for (Outgoing* const stream : streams_) {
+      if (stream->Look(SteadyNow())) stream->Cancel();
+    }
+    changed_.Await(&mutex_, absl::Condition(this, &PushStreams::HasWatchWork),
+                   absl::InfiniteDuration());
+  }
+}
+
+void PushStreams::Stop() {
+  {
+    absl::MutexLock lock(&mutex_);
+    stopping_ = true;
+    changed_.Notify();
+    for (Outgoing* const stream : streams_) stream->Cancel();
+    mutex_.Await(absl::Condition(this, &PushStreams::IsIdle));
+  }
+  if (watcher_.joinable()) watcher_.join();
 }
 
 }  // namespace slipstream::node

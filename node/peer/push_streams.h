@@ -1,14 +1,16 @@
 // PushStreams: carries pushes on one gRPC stream for each peer, where a push costs both nodes less
 // than a call of its own. The other end: incoming_pushes.h.
 //
-// A stream takes pushes for kPushStreamTime, and then the next push opens another. So the stream's
-// deadline serves as that of all its pushes, and no stream clings to an old connection.
+// A stream lasts for as long as pushes come, up to kPushStreamTime, so that none clings to an old
+// connection. gRPC has no deadline for a single message: a thread cancels a stream whose oldest
+// push is overdue.
 #ifndef SLIPSTREAM_NODE_PEER_PUSH_STREAMS_H_
 #define SLIPSTREAM_NODE_PEER_PUSH_STREAMS_H_
 
 #include <cstddef>
 #include <memory>
 #include <string>
+#include <thread>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
@@ -21,11 +23,14 @@
 #include "grpcpp/support/slice.h"
 #include "node/messages/peer_messages.h"
 #include "node/peer/peer_connection.h"
+#include "node/threads/steady_condition.h"
 #include "slipstream/v1/peer.pb.h"
 
 namespace slipstream::node {
 
-inline constexpr absl::Duration kPushStreamTime = absl::Milliseconds(500);
+inline constexpr absl::Duration kPushStreamTime = absl::Minutes(1);
+inline constexpr absl::Duration kPushStreamIdleTime = absl::Seconds(2);
+inline constexpr absl::Duration kPushWatchPeriod = absl::Milliseconds(250);
 // A peer whose version knows no such stream is asked again after this time.
 inline constexpr absl::Duration kPushStreamRetryTime = absl::Minutes(1);
 
@@ -35,12 +40,13 @@ class PushStreams {
   struct Push {
     grpc::Slice request;  // An encoded PushRecordsRequest.
     PeerCaller caller;
-    absl::Duration timeout;  // It may be exceeded by kPushStreamTime.
+    absl::Duration timeout;  // It may be exceeded by kPushWatchPeriod.
     // Runs once, on any thread: with the response, or with the error that has ended the stream.
     // That is UNIMPLEMENTED if the peer takes only single calls.
     absl::AnyInvocable<void(absl::StatusOr<v1::PushRecordsResponse>)> done;
   };
 
+  PushStreams() : watcher_([this] { Watch(); }) {}
   ~PushStreams() { Stop(); }
 
   // Sends `push` to `endpoint`, where `connection` leads.
@@ -50,7 +56,8 @@ class PushStreams {
   // Cancels the streams to all endpoints that are not wanted.
   void Keep(absl::FunctionRef<bool(const std::string&)> is_wanted) ABSL_LOCKS_EXCLUDED(mutex_);
 
-  // Cancels all streams and waits for their pushes to end; later ones are CANCELLED.
+  // Cancels all streams and waits for their pushes to end; later ones are CANCELLED. Not from two
+  // threads at once.
   void Stop() ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
@@ -67,6 +74,10 @@ class PushStreams {
       ABSL_LOCKS_EXCLUDED(mutex_);
   // Fails the pushes that `stream` has left, and destroys it.
   void Remove(Outgoing* stream, const absl::Status& error) ABSL_LOCKS_EXCLUDED(mutex_);
+  void Watch() ABSL_LOCKS_EXCLUDED(mutex_);
+  bool HasWatchWork() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
+    return stopping_ || !streams_.empty();
+  }
   bool IsIdle() const ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
     return streams_.empty() && ending_count_ == 0;
   }
@@ -76,6 +87,8 @@ class PushStreams {
   absl::flat_hash_set<Outgoing*> streams_ ABSL_GUARDED_BY(mutex_);
   size_t ending_count_ ABSL_GUARDED_BY(mutex_) = 0;  // Streams that are being destroyed.
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
+  SteadyCondition changed_;  // Of what HasWatchWork looks at.
+  std::thread watcher_;      // Made by the constructor, joined by Stop.
 };
 
 }  // namespace slipstream::node

@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
+#include "base/error_reason.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "grpcpp/security/server_credentials.h"
@@ -16,6 +18,7 @@
 #include "gtest/gtest.h"
 #include "node/peer/peer_client.h"
 #include "node/testing/test_server.h"
+#include "node/threads/real_clock.h"
 #include "node/tls/testing/test_authority.h"
 
 namespace slipstream::node {
@@ -88,12 +91,14 @@ class ScriptedPeer final : public v1::PeerService::Service {
     for (v1::PushRecordsRequest request; stream->Read(&request) && streams_ != Streams::kClosed;) {
       if (streams_ == Streams::kAnswered) stream->Write({});
     }
+    if (stream_count == 1 && streams_ == Streams::kAnswered) first_stream_ended.Notify();
     return streams_ == Streams::kIgnored ? grpc::Status(grpc::DEADLINE_EXCEEDED, "")
                                          : grpc::Status::OK;
   }
 
   std::atomic<int> single_count = 0;
   std::atomic<int> stream_count = 0;
+  absl::Notification first_stream_ended;
 
  private:
   const Streams streams_;
@@ -111,12 +116,15 @@ TEST_F(PushStreamsTest, EachPushGetsItsOwnAnswerAndCountsAsACall) {
             50u);
 }
 
-TEST_F(PushStreamsTest, PushesShareAStreamUntilTheNextFollowsIt) {
+TEST_F(PushStreamsTest, PushesShareAStreamUntilItIsIdle) {
   ScriptedPeer peer(ScriptedPeer::Streams::kAnswered);
   Connect(peer.address());
-  int push_count = 0;
-  for (; peer.stream_count < 4 && peer.single_count == 0; ++push_count) ASSERT_OK(Send().get());
-  EXPECT_GT(push_count, 4);
+  const absl::Duration end = SteadyNow() + 3 * kPushWatchPeriod;
+  while (SteadyNow() < end) ASSERT_OK(Send().get());
+  EXPECT_EQ(peer.stream_count, 1);
+  peer.first_stream_ended.WaitForNotification();
+  EXPECT_OK(Send().get());
+  EXPECT_EQ(peer.stream_count, 2);
   EXPECT_EQ(peer.single_count, 0);
 }
 
@@ -161,6 +169,22 @@ TEST_F(PushStreamsTest, APushThatIsNotDurableIsNotAcknowledged) {
   peer.disk().InjectFault(
       {.operation = storage::MemoryFileSystem::Operation::kSyncData, .lasting = true});
   EXPECT_THAT(Send().get(), StatusIs(StatusCode::kUnavailable));
+}
+
+TEST_F(PushStreamsTest, PushesAreRefusedWhileTheirLaneWaitsForADiskThatHangs) {
+  TestServer peer;
+  Connect(peer.address());
+  ASSERT_OK(Send().get());
+  absl::Notification released;
+  peer.disk().set_write_hook([&released] { released.WaitForNotification(); });
+  // Each refusal ends a stream. New ones come to all lanes, also to the one that waits.
+  for (int i = 0; i < 20; ++i) {
+    EXPECT_EQ(base::ReasonOf(Send().get().status()), "DISK_HANGS");
+  }
+  peer.disk().set_write_hook(nullptr);
+  released.Notify();
+  while (!Send().get().ok()) {
+  }
 }
 
 TEST_F(PushStreamsTest, ARevokedCallerIsRefusedOnAStreamThatIsOpen) {

@@ -151,6 +151,12 @@ bool ReadView::trusts_key_index() const {
   return !clock_.is_disputed() && parts_.quarantine->inherited_count() == 0;
 }
 
+bool ReadView::trusts_values() const {
+  if (!trusts_key_index() || parts_.gaps != nullptr) return false;
+  const auto list = parts_.quarantine->Recent();
+  return list.ok() && (*list)->is_empty();
+}
+
 absl::Status ReadView::FindGap(absl::string_view key) const {
   return parts_.gaps == nullptr ? absl::OkStatus() : parts_.gaps->Check(key);
 }

@@ -121,6 +121,8 @@ class ReadView {
   bool HasKeyIndex(const storage::ListRange& range) const;
   // Whether a key of that index may be listed without a look at its entry.
   bool trusts_key_index() const;
+  // Whether a list may read values without a look at their entries first: no key is in quarantine.
+  bool trusts_values() const;
   // Whether a list must leave out `version` of a key, as a newer one is in quarantine. Never waits.
   bool Hides(const base::KeyId& key_id, const base::Version& version) const {
     return parts_.quarantine->Hides(key_id, version);

@@ -64,6 +64,10 @@ void Pusher::Advance(absl::Time now) {
   state_.waits.set_outruns_peers(outruns_peers);
 }
 
+bool Pusher::has_backlog() const {
+  return std::ranges::any_of(links_, [](const auto& each) { return each.second.is_due; });
+}
+
 // All members get the same batches. One that has changed meanwhile refuses them, and catches up.
 void Pusher::ChooseForm() {
   const uint32_t own_form = StoredFormOf(state_.options.storage.compression);

@@ -38,6 +38,8 @@ class Pusher {
   // writers should wait.
   void Advance(absl::Time now);
   absl::Time next_tick() const { return next_tick_; }
+  // Whether writes are due, and wait for the answer to an earlier push.
+  bool has_backlog() const;
   // A call waits for the writes of `token`. They gather no longer, here or at their members.
   void Hurry(const gossip::Token& token, absl::Time now);
   // For a node that is about to stop.

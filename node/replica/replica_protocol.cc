@@ -199,6 +199,7 @@ void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
   changer_.MoveTo(outbox.answers);
   if (auto contacts = contacts_.TakeChanged()) outbox.contacts = std::move(contacts);
   state_.calls.MoveTo(outbox);
+  outbox.awaits_pushes = state_.waits.size() > 0 || pusher_.has_backlog();
   state_.store.feed().Wake();
   state_.busy_step = 0;
 }

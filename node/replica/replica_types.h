@@ -63,6 +63,9 @@ struct Outbox {
   std::vector<Task> tasks;
   // To be run when the calls are sent; they may set Replica::has_outgoing.
   gossip::Answers answers;
+  // Whether a call or a queue waits for answers to pushes. If not, they may be handed in a little
+  // late.
+  bool awaits_pushes = true;
 };
 
 struct ReplicaOptions {

@@ -21,7 +21,7 @@ constexpr char kScopeMetadata[] = "slipstream-scope";
 
 }  // namespace
 
-absl::string_view MetadataOf(const grpc::CallbackServerContext& context, const char* key) {
+absl::string_view MetadataOf(const grpc::ServerContextBase& context, const char* key) {
   const auto& metadata = context.client_metadata();
   const auto found = metadata.find(key);
   if (found == metadata.end()) return "";
@@ -34,7 +34,7 @@ void AddCaller(const PeerCaller& caller, grpc::ClientContext& context) {
   if (caller.scope.has_value()) context.AddMetadata(kScopeMetadata, ScopeToText(caller.scope));
 }
 
-absl::StatusOr<PeerCaller> CallerOf(const grpc::CallbackServerContext& context) {
+absl::StatusOr<PeerCaller> CallerOf(const grpc::ServerContextBase& context) {
   PeerCaller caller{.cluster_name = std::string(MetadataOf(context, kClusterMetadata))};
   // Who does not say it well is one who does not say.
   if (!absl::SimpleHexAtoi(MetadataOf(context, kNodeMetadata), &caller.node_id)) caller.node_id = 0;

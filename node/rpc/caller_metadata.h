@@ -13,13 +13,13 @@
 namespace slipstream::node {
 
 // Returns the value of the entry `key`, which lives as long as the call; empty if there is none.
-absl::string_view MetadataOf(const grpc::CallbackServerContext& context, const char* key);
+absl::string_view MetadataOf(const grpc::ServerContextBase& context, const char* key);
 
 // Says in a call that has not begun that `caller` makes it.
 void AddCaller(const PeerCaller& caller, grpc::ClientContext& context);
 
 // Returns who makes a call, as far as it says. Errors as ScopeFromText.
-absl::StatusOr<PeerCaller> CallerOf(const grpc::CallbackServerContext& context);
+absl::StatusOr<PeerCaller> CallerOf(const grpc::ServerContextBase& context);
 
 // What is known of where a caller is.
 struct CallerPlace {

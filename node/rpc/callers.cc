@@ -22,7 +22,7 @@ absl::string_view PropertyOf(const grpc::AuthContext& connection, const char* na
 
 }  // namespace
 
-absl::StatusOr<Identity> Callers::Identify(const grpc::CallbackServerContext& context) const {
+absl::StatusOr<Identity> Callers::Identify(const grpc::ServerContextBase& context) const {
   const std::shared_ptr<const grpc::AuthContext> connection = context.auth_context();
   // Each connection has properties, whatever its client showed: the kind of its security, at least.
   const bool is_local = connection->begin() == connection->end();
@@ -32,8 +32,7 @@ absl::StatusOr<Identity> Callers::Identify(const grpc::CallbackServerContext& co
                                    WallNow());
 }
 
-absl::optional<absl::Time> Callers::CertificateEndOf(
-    const grpc::CallbackServerContext& context) const {
+absl::optional<absl::Time> Callers::CertificateEndOf(const grpc::ServerContextBase& context) const {
   if (security_ == nullptr) return absl::nullopt;
   const std::shared_ptr<const grpc::AuthContext> connection = context.auth_context();
   const absl::StatusOr<Verified> client = security_->VerifyClient(

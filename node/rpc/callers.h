@@ -27,10 +27,10 @@ class Callers {
 
   // Only with a security. UNAUTHENTICATED (ACCESS_DENIED) if the certificate does not count any
   // more: connections outlive that.
-  absl::StatusOr<Identity> Identify(const grpc::CallbackServerContext& context) const;
+  absl::StatusOr<Identity> Identify(const grpc::ServerContextBase& context) const;
 
   // Returns when the caller's certificate ends; none unless its connection has one that counts.
-  absl::optional<absl::Time> CertificateEndOf(const grpc::CallbackServerContext& context) const;
+  absl::optional<absl::Time> CertificateEndOf(const grpc::ServerContextBase& context) const;
 
   // Null: there is none.
   const TransportSecurity* security() const { return security_; }

@@ -17,7 +17,7 @@ namespace slipstream::node {
 class GrpcServedCall : public ServedCall {
  public:
   // Both must outlive the call.
-  GrpcServedCall(const Serving* serving, grpc::CallbackServerContext* context, Method method)
+  GrpcServedCall(const Serving* serving, grpc::ServerContextBase* context, Method method)
       : ServedCall(serving->records, method), callers_(*serving->callers), context_(*context) {
     MarkIfCallbackThread();
   }
@@ -38,11 +38,11 @@ class GrpcServedCall : public ServedCall {
   // As storage::Caller::is_gone.
   bool is_gone() const { return context_.IsCancelled() || callers_.local()->IsGone(context_); }
 
-  grpc::CallbackServerContext& context() const { return context_; }
+  grpc::ServerContextBase& context() const { return context_; }
 
  private:
   const Callers& callers_;
-  grpc::CallbackServerContext& context_;
+  grpc::ServerContextBase& context_;
 };
 
 }  // namespace slipstream::node

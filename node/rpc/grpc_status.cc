@@ -36,7 +36,7 @@ std::string InPlainWords(const grpc::Status& status) {
 
 }  // namespace
 
-grpc::Status ToGrpcStatus(const absl::Status& status, grpc::CallbackServerContext* context) {
+grpc::Status ToGrpcStatus(const absl::Status& status, grpc::ServerContextBase* context) {
   if (status.ok()) return grpc::Status::OK;
   const std::string reason = base::ReasonOf(status);
   if (!reason.empty()) context->AddTrailingMetadata(kReasonMetadata, reason);

@@ -13,7 +13,7 @@ namespace slipstream::node {
 inline constexpr char kReasonMetadata[] = "slipstream-reason";
 
 // Returns `status` for a call's Finish, its reason added to the trailing metadata of `context`.
-grpc::Status ToGrpcStatus(const absl::Status& status, grpc::CallbackServerContext* context);
+grpc::Status ToGrpcStatus(const absl::Status& status, grpc::ServerContextBase* context);
 
 // Returns how a call ended whose context was `context`, with its reason. If the connection has
 // failed, the message is the cause in plain words (connection_cause.h) instead of gRPC's text.

@@ -28,7 +28,7 @@ void LocalCallers::Remove(uint64_t id) {
   has_any_ = !callers_.empty();
 }
 
-bool LocalCallers::IsGone(const grpc::CallbackServerContext& context) const {
+bool LocalCallers::IsGone(const grpc::ServerContextBase& context) const {
   uint64_t id = 0;
   if (!has_any_ || !absl::SimpleAtoi(MetadataOf(context, kLocalCallerMetadata), &id)) return false;
   absl::ReaderMutexLock lock(&mutex_);

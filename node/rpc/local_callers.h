@@ -26,7 +26,7 @@ class LocalCallers {
   void Remove(uint64_t id) ABSL_LOCKS_EXCLUDED(mutex_);
 
   // Returns false for a call that was not added.
-  bool IsGone(const grpc::CallbackServerContext& context) const ABSL_LOCKS_EXCLUDED(mutex_);
+  bool IsGone(const grpc::ServerContextBase& context) const ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
   mutable absl::Mutex mutex_;

@@ -18,6 +18,7 @@ namespace {
 
 // Keys that are asked of the index at a time, at most, beyond what a page has room for.
 constexpr size_t kKeysAtOnceMax = 1000;
+constexpr size_t kPagesAtOnceMax = 8;
 
 using Keys = absl::Span<const absl::string_view>;
 using EntrySpan = absl::Span<const absl::optional<storage::Entry>>;
@@ -43,13 +44,13 @@ absl::Status ValueError(absl::string_view key, const absl::Status& status) {
 }
 
 // Adds those of `keys` that are live, with their values, until `page` is full. Returns how many of
-// `keys` were dealt with.
+// `keys` were dealt with. Without `entries`, it reads them all.
 absl::StatusOr<size_t> AddValues(const ReadView& view, Keys keys, EntrySpan entries,
                                  size_t bytes_max, ListPage& page) {
   std::vector<absl::string_view> live_keys;
   std::vector<size_t> places;  // Of them in `keys`.
   for (size_t i = 0; i < keys.size(); ++i) {
-    if (!IsLive(entries[i], view.clock().time())) continue;
+    if (!entries.empty() && !IsLive(entries[i], view.clock().time())) continue;
     live_keys.push_back(keys[i]);
     places.push_back(i);
   }
@@ -127,10 +128,15 @@ absl::Status ReplicaList::FindKeys(const ListBounds& bounds, absl::Time now) {
 
 absl::Status ReplicaList::ReadIndex(storage::KeyList& index, const ListBounds& bounds,
                                     absl::Time now) {
+  // To open the index costs as much as a page. So a long list takes the keys of several.
+  const size_t items_max = std::max(
+      bounds.items_max,
+      std::min(std::min(bounds.items_max, bounds.visited_max) * page_count_, bounds.visited_max));
+  page_count_ = std::min(2 * page_count_, kPagesAtOnceMax);
   // Most lists find what they want at once. Where much has expired, ever more is looked at.
-  size_t count = bounds.items_max;
+  size_t count = items_max;
   for (size_t looked_at = 0; looked_at < bounds.visited_max && !index.has_ended() &&
-                             keys_.size() < bounds.items_max && keys_.bytes() < bounds.bytes_max;
+                             keys_.size() < items_max && keys_.bytes() < bounds.bytes_max;
        looked_at += count) {
     if (looked_at != 0) count = std::min(2 * count, std::max(count, kKeysAtOnceMax));
     SLIP_ASSIGN_OR_RETURN(const storage::KeyBatch batch,
@@ -169,8 +175,9 @@ absl::Status ReplicaList::AddItems(const ListBounds& bounds, const ReadView& vie
   size_t done_count = keys.size();
   if (options_.detail == ListDetail::kKeys && view.trusts_key_index()) {
     for (const absl::string_view key : keys) page.items.push_back({.key = std::string(key)});
+  } else if (options_.detail == ListDetail::kValues && view.trusts_values()) {
+    SLIP_ASSIGN_OR_RETURN(done_count, AddValues(view, keys, {}, bounds.bytes_max, page));
   } else {
-    // For values, too: it finds the entries of cold keys together.
     SLIP_ASSIGN_OR_RETURN(const auto entries, view.GetEntries(keys));
     if (options_.detail == ListDetail::kValues) {
       SLIP_ASSIGN_OR_RETURN(done_count, AddValues(view, keys, entries, bounds.bytes_max, page));

@@ -93,6 +93,7 @@ class ReplicaList {
   storage::KeyBatch keys_;
   size_t next_key_ = 0;        // The first of `keys_` that was not dealt with.
   bool has_last_key_ = false;  // `keys_` goes to the end of the range.
+  size_t page_count_ = 1;      // For so many pages the index is read next.
   absl::optional<KeySearch> search_;
 };
 

@@ -1,7 +1,9 @@
 #include "node/threads/protocol_loop.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -15,6 +17,12 @@
 #include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
+namespace {
+
+// An answer to a push that nobody awaits wakes no thread, and is taken within this time.
+constexpr absl::Duration kUnawaitedDelayMax = absl::Milliseconds(10);
+
+}  // namespace
 
 ProtocolLoop::ProtocolLoop(Replica* replica, CommitQueue* commits, PeerTransport* transport)
     : replica_(replica), commits_(commits), transport_(transport) {
@@ -24,8 +32,10 @@ ProtocolLoop::ProtocolLoop(Replica* replica, CommitQueue* commits, PeerTransport
 void ProtocolLoop::Wake() {
   LateWakes::Run(this, [this] {
     if (wake_requested_.exchange(true, std::memory_order_acq_rel)) return;
-    absl::MutexLock lock(&mutex_);
-    woken_ = true;
+    {
+      absl::MutexLock lock(&mutex_);
+      woken_ = true;
+    }
     changed_.Notify();
   });
 }
@@ -52,6 +62,7 @@ void ProtocolLoop::Stop() {
 
 void ProtocolLoop::Run() {
   const storage::SharedThread shared("the protocol");
+  bool awaits_pushes = true;
   while (true) {
     std::vector<Reply> replies;
     std::vector<PeerCall> released;
@@ -59,8 +70,10 @@ void ProtocolLoop::Run() {
     absl::optional<std::vector<std::string>> peers;
     {
       absl::MutexLock lock(&mutex_);
-      changed_.Await(&mutex_, absl::Condition(this, &ProtocolLoop::HasWork),
-                     replica_->next_tick() - clock_.Now());
+      awaits_pushes_ = awaits_pushes;
+      absl::Duration pause = replica_->next_tick() - clock_.Now();
+      if (!awaits_pushes && open_push_count_ > 0) pause = std::min(pause, kUnawaitedDelayMax);
+      changed_.Await(&mutex_, absl::Condition(this, &ProtocolLoop::HasWork), pause);
       if (stopping_) return;
       woken_ = false;
       replies.swap(replies_);
@@ -75,11 +88,13 @@ void ProtocolLoop::Run() {
     if (peers.has_value()) replica_->SetPeers(*peers, clock_.Now());
     Outbox outbox;
     for (Reply& reply : replies) {
+      if (reply.is_of_push) --open_push_count_;
       replica_->OnReply(reply.call_id, std::move(reply.response), reply.bytes, clock_.Now(),
                         outbox);
     }
     for (const CallId task : ended_tasks) replica_->OnTaskEnded(task, clock_.Now(), outbox);
     replica_->Tick(clock_.Now(), outbox);
+    awaits_pushes = outbox.awaits_pushes;
     if (outbox.contacts.has_value()) transport_->SetContacts(*outbox.contacts);
     if (peers.has_value()) NotePeersTaken();
     for (PeerCall& call : released) Send(std::move(call));
@@ -107,18 +122,27 @@ void ProtocolLoop::Release(PeerCall call) {
                 .bytes = {}});
       return;
     }
-    absl::MutexLock lock(&mutex_);
-    released_.push_back(std::move(call));
+    {
+      absl::MutexLock lock(&mutex_);
+      released_.push_back(std::move(call));
+    }
     changed_.Notify();
   });
 }
 
 void ProtocolLoop::Send(PeerCall call) {
   const CallId call_id = call.call_id;
-  transport_->Call(std::move(call), [this, call_id](absl::StatusOr<PeerResponse> response,
-                                                    const WireBytes& bytes) {
-    AddReply({.call_id = call_id, .response = std::move(response), .bytes = bytes});
-  });
+  const auto* const push = std::get_if<PushRecordsRequest>(&call.request);
+  const bool is_of_push = push != nullptr && push->stretch.through != 0;
+  if (is_of_push) ++open_push_count_;
+  transport_->Call(
+      std::move(call),
+      [this, call_id, is_of_push](absl::StatusOr<PeerResponse> response, const WireBytes& bytes) {
+        AddReply({.call_id = call_id,
+                  .response = std::move(response),
+                  .bytes = bytes,
+                  .is_of_push = is_of_push});
+      });
 }
 
 void ProtocolLoop::Submit(Task task) {
@@ -132,9 +156,11 @@ void ProtocolLoop::Submit(Task task) {
 }
 
 void ProtocolLoop::AddReply(Reply reply) {
-  absl::MutexLock lock(&mutex_);
+  absl::ReleasableMutexLock lock(&mutex_);
+  const bool is_awaited = awaits_pushes_ || !reply.is_of_push || !reply.response.ok();
   replies_.push_back(std::move(reply));
-  changed_.Notify();
+  lock.Release();
+  if (is_awaited) changed_.Notify();
 }
 
 }  // namespace slipstream::node

@@ -70,6 +70,7 @@ class ProtocolLoop {
     CallId call_id = 0;
     absl::StatusOr<PeerResponse> response;
     WireBytes bytes;
+    bool is_of_push = false;
   };
 
   void Run() ABSL_LOCKS_EXCLUDED(mutex_);
@@ -91,12 +92,14 @@ class ProtocolLoop {
   Replica* const replica_;
   CommitQueue* const commits_;
   PeerTransport* const transport_;
-  ForwardClock clock_;                        // Of the thread.
+  ForwardClock clock_;          // Of the thread.
+  size_t open_push_count_ = 0;  // Of the thread: pushes whose replies it has not taken.
   std::atomic<bool> wake_requested_ = false;  // Spares Wake the lock.
 
   absl::Mutex mutex_;
   SteadyCondition changed_;  // Of what HasWork looks at.
   bool woken_ ABSL_GUARDED_BY(mutex_) = false;
+  bool awaits_pushes_ ABSL_GUARDED_BY(mutex_) = true;  // As of the last Outbox.
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::vector<Reply> replies_ ABSL_GUARDED_BY(mutex_);
   std::vector<PeerCall> released_ ABSL_GUARDED_BY(mutex_);

@@ -19,8 +19,9 @@ class SteadyCondition {
   bool Await(absl::Mutex* mutex, const absl::Condition& condition, absl::Duration timeout)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex);
 
-  // Lets those who wait look again. To be called under their mutex, after each change that they may
-  // wait for.
+  // Lets those who wait look again. To be called after each change that they may wait for. Under
+  // their mutex, unless this object is sure to outlive the call; that spares them a wait for the
+  // mutex.
   void Notify() { changed_.notify_all(); }
 
  private:

@@ -63,6 +63,7 @@ bool Collector::WantsSweep() {
 void Collector::BeginSweep() {
   sweeping_floor_ = floor();
   dirty_count_ = checkpoint_count_ = 0;
+  clearing_end_segment_ = open_segment_;
   swept_bytes_ = unmerged_bytes_;
   // Before the first look: what is written from here on is noted, or seen.
   is_in_doubt_ = false;
@@ -95,6 +96,8 @@ void Collector::TakeSeen() {
       unmerged_bytes_ += BytesOf(located);
     } else {
       ++dirty_count_;
+      clearing_end_segment_ =
+          std::min<uint64_t>(clearing_end_segment_, hot->location.segment_number);
     }
     parts_.hot->NoteChange(shard, bytes_before);
   }
@@ -103,6 +106,7 @@ void Collector::TakeSeen() {
 
 void Collector::EndSweep() {
   swept_floor_ = *sweeping_floor_;
+  cleared_ = {.floor = swept_floor_, .end_segment = clearing_end_segment_};
   sweeping_floor_.reset();
   had_mortals_ = false;
   waiting_count_ = checkpoint_count_ == 0 ? dirty_count_ : 0;

@@ -17,6 +17,7 @@
 #include "storage/change_observer.h"
 #include "storage/entry.h"
 #include "storage/floor.h"
+#include "storage/key_state.h"
 #include "storage/location.h"
 #include "storage/memory/hot_memory.h"
 #include "storage/memory/keydir.h"
@@ -59,6 +60,14 @@ class Collector {
   bool has_example() const { return has_mortals_; }
   // Whether a sweep may find that there are none, or something to collect under the same floor.
   bool is_in_doubt() const { return is_in_doubt_; }
+
+  // Whether a whole sweep has seen that no entry in memory points into a full segment, and `bound`
+  // had lapsed by then. So no entry that counts points there, if that is the bound of its records.
+  bool HasCleared(uint64_t segment_number, KeyState bound) const {
+    return segment_number < cleared_.end_segment && HasLapsed(bound, cleared_.floor);
+  }
+  // Segments before this one take no more records.
+  void set_open_segment(uint64_t number) { open_segment_ = number; }
 
   // A sweep: Look gets each entry under the lock of its shard, and TakeSeen follows without one.
   // One for a higher floor is wanted until it has ended.
@@ -109,6 +118,14 @@ class Collector {
   absl::optional<Floor> sweeping_floor_;  // Of the sweep under way.
   Floor swept_floor_;
   std::vector<LocatedEntry> seen_;
+  // Memory has no entry that is collectable under `floor` and points before `end_segment`.
+  struct Cleared {
+    Floor floor;
+    uint64_t end_segment = 0;
+  };
+  Cleared cleared_;
+  uint64_t open_segment_ = 0;
+  uint64_t clearing_end_segment_ = 0;  // Of the sweep under way.
   uint64_t dirty_count_ = 0;  // Collectable entries that the last sweep had to leave in memory.
   uint64_t checkpoint_count_ = 0;  // Since it began.
   uint64_t waiting_count_ = 0;     // The same of the last whole one, until the next checkpoint.

@@ -155,6 +155,8 @@ absl::optional<SealedSegment> Compactor::Pick(Effort effort) const {
   const LogRoom room = log_->room();
   const std::vector<SealedSegment> all = log_->SealedSegments();
   if (IsOldestInTheWay(all, effort)) return all[0];
+  if (!all.empty() && HasLapsed(all[0], Age::kOldest) && !IsUntouchable(all[0], Age::kOldest))
+    return all[0];
   uint64_t remnant_bytes = 0;  // The oldest one's too.
   for (const SealedSegment& segment : all) {
     const Age age = AgeOf(segment, all);
@@ -218,6 +220,13 @@ bool Compactor::MayBeNeeded(const SealedSegment& segment, Age age) const {
   std::vector<SealedSegment> all = log_->SealedSegments();
   if (const absl::optional<SealedSegment> open = log_->OpenSegment()) all.push_back(*open);
   return std::any_of(all.begin(), all.end(), [](const auto& each) { return each.holds_commits; });
+}
+
+// Returns whether the floor has passed every record of `segment`, and none of them leaves a
+// remnant.
+bool Compactor::HasLapsed(const SealedSegment& segment, Age age) const {
+  return age == Age::kOldest && segment.link.number > last_inherited_number_ &&
+         !segment.holds_commits && records_->HasLapsed(segment);
 }
 
 // Returns whether `segment` can be dropped on the word of its account alone. Only this life's
@@ -295,6 +304,7 @@ void Compactor::Take(const SealedSegment& segment) {
   victim_.emplace(file, segment);
   victim_age_ = AgeOf(segment, log_->SealedSegments());
   is_emptied_ = victim_age_ == Age::kOldest && evacuator_->IsEmptied(segment.link.number);
+  is_lapsed_ = false;
   seen_bytes_ = 0;
   stage_ = Stage::kCopy;
   noted_end_ = std::numeric_limits<uint64_t>::max();
@@ -305,7 +315,8 @@ void Compactor::Take(const SealedSegment& segment) {
 
 // Takes a step of the stage; returns whether all was copied.
 absl::StatusOr<bool> Compactor::Advance() {
-  if (MayGoUnread(victim_->segment(), victim_age_)) return true;
+  is_lapsed_ = is_lapsed_ || HasLapsed(victim_->segment(), victim_age_);
+  if (is_lapsed_ || MayGoUnread(victim_->segment(), victim_age_)) return true;
   switch (stage_) {
     case Stage::kNote:
       NoteSome();
@@ -396,7 +407,8 @@ absl::Status Compactor::Drop() {
   SLIP_ASSIGN_OR_RETURN(manifest.header.durable_lsn, log_->Flush(Log::Mode::kSync));
   // What a blind write to a cold key killed may not be counted as dead yet. But who has seen all
   // records, has seen the current ones.
-  if (!is_emptied_ && LiveBytes(segment) != 0 && seen_bytes_ != segment.record_bytes) {
+  if (!is_emptied_ && !is_lapsed_ && LiveBytes(segment) != 0 &&
+      seen_bytes_ != segment.record_bytes) {
     GiveUp();
     return absl::OkStatus();
   }

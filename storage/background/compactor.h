@@ -75,6 +75,9 @@ class Compactor {
     // Returns how many bytes of a segment's current records need not be copied, as their values may
     // be dropped; about.
     virtual uint64_t ExpiredBytes(uint64_t segment_number) = 0;
+    // Whether all records of `segment` are of collected keys or replaced, if its bound is that of
+    // them all, and nobody needs to be told of those keys.
+    virtual bool HasLapsed(const SealedSegment& segment) = 0;
     // As Slack::bytes.
     virtual uint64_t SlackBytes() = 0;
 
@@ -130,6 +133,7 @@ class Compactor {
   bool FitsAndIsUnlinked(const SealedSegment& segment, const Usage& usage,
                          uint64_t room_bytes) const;
   bool MayBeNeeded(const SealedSegment& segment, Age age) const;
+  bool HasLapsed(const SealedSegment& segment, Age age) const;
   bool MayGoUnread(const SealedSegment& segment, Age age) const;
   bool IsUntouchable(const SealedSegment& segment, Age age) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -169,6 +173,7 @@ class Compactor {
   absl::optional<SegmentReader> victim_ ABSL_GUARDED_BY(mutex_);  // Being copied, or copied.
   Age victim_age_ ABSL_GUARDED_BY(mutex_) = Age::kYounger;
   bool is_emptied_ ABSL_GUARDED_BY(mutex_) = false;  // Then what fails its checks is passed over.
+  bool is_lapsed_ ABSL_GUARDED_BY(mutex_) = false;   // Then it is not read on.
   // Goes before it, in bounds, to note what the runs are to be searched for.
   absl::optional<SegmentReader> scout_ ABSL_GUARDED_BY(mutex_);
   enum class Stage { kNote, kSearch, kCopy } stage_ ABSL_GUARDED_BY(mutex_) = Stage::kCopy;

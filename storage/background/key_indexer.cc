@@ -106,9 +106,11 @@ absl::Status KeyIndexer::TakeSegments() {
   return absl::OkStatus();
 }
 
-absl::StatusOr<bool> KeyIndexer::Step(size_t bytes, bool at_rest, const Records& records) {
-  if (index_ == nullptr) return false;
-  if (is_given_up_) return false;
+absl::StatusOr<bool> KeyIndexer::Step(size_t bytes, bool at_rest, const Floor& floor,
+                                      const Records& records) {
+  forgets_lapsed_ = index_ == nullptr || index_->has_all_bounds();
+  if (index_ == nullptr || is_given_up_) return false;
+  index_->set_floor(floor);
   if (is_distrusted_) {
     SLIP_RETURN_IF_ERROR(StartAnew());
     return true;

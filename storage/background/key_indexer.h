@@ -69,6 +69,10 @@ class KeyIndexer {
     index_->Add(shard, key, after);
   }
 
+  // Whether keys leave the index by themselves once their bounds have lapsed, as of the last step.
+  // Otherwise it has to be told of each.
+  bool forgets_lapsed() const { return forgets_lapsed_; }
+
   // Returns what is known of the keys of `range`; nullopt if that is not all.
   using Cut = KeyIndex::Cut;
   absl::optional<Cut> CutOf(const ListRange& range, KeyOrder order) const;
@@ -96,7 +100,7 @@ class KeyIndexer {
 
   // Takes a step of about `bytes` bytes; `at_rest`: nobody else wants the device. Returns whether
   // there is more to do. RESOURCE_EXHAUSTED; after others the disk must not be trusted.
-  absl::StatusOr<bool> Step(size_t bytes, bool at_rest, const Records& records);
+  absl::StatusOr<bool> Step(size_t bytes, bool at_rest, const Floor& floor, const Records& records);
   // Takes a step so that the next start will find every record before `position` in the files.
   // Returns whether there is more to do. Without room it leaves that to a later Step, and a start
   // before then builds the index anew.
@@ -137,6 +141,7 @@ class KeyIndexer {
   Location owed_position_;  // The next start needs the files to tell of every record before this.
   std::atomic<bool> is_given_up_{false};  // For this life: there is no index.
   std::atomic<double> built_share_{0};
+  std::atomic<bool> forgets_lapsed_{false};
 
   // Of a build.
   bool has_segments_ = false;            // The next ones are known.

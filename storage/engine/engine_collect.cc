@@ -180,8 +180,11 @@ absl::StatusOr<bool> EngineImpl::MoveRemnant(const RecordView& record, const bas
         const bool hides_as_much = !Overrides(record.header) && hot->entry.version >= entry.version;
         if (!may_be_remnant || hides_as_much) return false;
       } else {
-        const KeyState before = HasValue(record.header) ? KeyState::kMayExpire : KeyState::kGone;
-        key_indexer_.Note(key_id.shard(), record.key, before, KeyState::kGone);
+        const KeyState before = StateOf(EntryOf(record.header, key_id));
+        // A streamed record does not have the version from which its key's bound was made.
+        const bool leaves_index = key_indexer_.forgets_lapsed() && !IsStreamed(record.header) &&
+                                  storage::HasLapsed(before, collector_.floor());
+        if (!leaves_index) key_indexer_.Note(key_id.shard(), record.key, before, KeyState::kGone);
       }
       if (!stays) return false;
       // Under the lock, so that it stands before the next write of its key.

@@ -525,6 +525,7 @@ TEST(CollectionPropertyTest, NoCourseBringsAKeyBackOrLosesOne) {
     if (rng.Below(2) == 0) script.set_streams();
     if (rng.Below(4) == 0) script.set_large_transactions();
     if (seed % 2 == 0) script.set_filling();
+    if (seed % 3 == 0) script.set_lapsing();
     for (int life = 0; life < 12; ++life) {
       if (life != 0 && rng.Below(4) == 0) {
         script.DropEngine();

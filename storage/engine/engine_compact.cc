@@ -87,6 +87,11 @@ uint64_t EngineImpl::ExpiredBytes(uint64_t segment_number) {
          (IsShortOfSpace() ? 0 : expiry_sweep_.doubtful_bytes(segment_number));
 }
 
+bool EngineImpl::HasLapsed(const SealedSegment& segment) {
+  maintain_mutex_.AssertHeld();
+  return key_indexer_.forgets_lapsed() && collector_.HasCleared(segment.link.number, segment.bound);
+}
+
 uint64_t EngineImpl::SlackBytes() {
   maintain_mutex_.AssertHeld();
   return slack_.bytes();

@@ -130,6 +130,7 @@ struct Course {
   bool expiring = false;
   bool collecting = false;
   bool filling = false;
+  bool lapsing = false;
   size_t write_queue_depth = 1;  // Of the disk: MemoryFileSystem::set_write_queue_depth.
   // In the last of its lives, if nothing crashes.
   uint64_t compacted_segment_count_min = 0;
@@ -144,6 +145,7 @@ void Prepare(const Course& course, Script& script) {
   if (course.expiring) script.set_expiring();
   if (course.collecting) script.set_collecting();
   if (course.filling) script.set_filling();
+  if (course.lapsing) script.set_lapsing();
 }
 
 struct StateCounts {
@@ -298,6 +300,11 @@ void AddCollecting(const Options& compacting, std::vector<Course>& plan) {
                     .expiring = true,
                     .collecting = true};
   AddCourses(collecting, {{1, 3000}, {2, 11'000}, {3, 14'500}}, plan);
+  Course lapsing = collecting;
+  lapsing.name = "Lapsing";
+  lapsing.streams = false;
+  lapsing.lapsing = true;
+  AddCourses(lapsing, {{1, 1000}, {2, 1000}}, plan);
   collecting.name = "ColdCollecting";
   collecting.step_count = 24;
   collecting.options = ColdOptions();

@@ -159,6 +159,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   bool HasFloor() override { return floor().hlc != 0; }
   absl::Status MoveCommit(const RecordView& record, const Location& from) override;
   uint64_t ExpiredBytes(uint64_t segment_number) override;
+  bool HasLapsed(const SealedSegment& segment) override;
   uint64_t SlackBytes() override;
   bool IsPinned(uint64_t segment_number) override { return stream_pins_.Pins(segment_number); }
   void OnDamage(const Location& place, absl::string_view cause) override;
@@ -191,12 +192,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::optional<ReadResult> FindKept(const base::KeyId&, absl::string_view key, absl::Time now);
   ReadResult Reveal(const base::KeyId& key_id, ValueCache::Lease lease, absl::string_view key,
                     const CurrentRecord& current, absl::Time now);
-  std::vector<SoughtKey> Seek(absl::Span<const absl::string_view> keys, absl::Time now,
-                              size_t bytes_max);
-  BegunRead Begin(SoughtKey sought, absl::string_view key, absl::Time now);
-  void FinishReads(absl::Span<WaitingRead> waiting, absl::Span<const absl::string_view> keys,
-                   absl::Time now, size_t bytes_max,
-                   std::vector<absl::StatusOr<ReadResult>>& results);
+  class ManyReads;  // One call of GetMany.
   bool IsDurable(const Location& location) const;
   Lsn LsnToAwait(const Location& location) const;  // As ReadResult::lsn.
   bool Quarantine(const LocatedEntry& located);

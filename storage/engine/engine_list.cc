@@ -31,6 +31,7 @@ class IndexedList final : public KeyList {
   IndexedList(Engine* engine, KeyIndexer* indexer, KeyIndexer::Cut cut, KeyOrder order)
       : engine_(engine),
         indexer_(indexer),
+        floor_(engine->floor()),
         build_number_(cut.build_number),
         keys_(std::move(cut.newest_first), order) {}
 
@@ -59,8 +60,10 @@ class IndexedList final : public KeyList {
       }
       has_ended_ = !keys_.valid();
       if (has_ended_) return absl::OkStatus();
-      if (keys_.state() == KeyState::kMayExpire) may_expire.push_back(batch.size());
-      if (keys_.state() != KeyState::kGone) batch.Add(keys_.key());
+      const KeyState state = keys_.state();
+      if (state == KeyState::kGone || (IsBound(state) && HasLapsed(state, floor_))) continue;
+      if (MayExpire(state)) may_expire.push_back(batch.size());
+      batch.Add(keys_.key());
     }
     last_key_.assign(keys_.key().data(), keys_.key().size());
     return absl::OkStatus();
@@ -86,6 +89,7 @@ class IndexedList final : public KeyList {
 
   Engine* const engine_;
   KeyIndexer* const indexer_;
+  const Floor floor_;
   const uint64_t build_number_;
   KeyMerge keys_;
   bool has_ended_ = false;

@@ -111,6 +111,7 @@ absl::StatusOr<bool> EngineImpl::TakeStep() {
     SLIP_ASSIGN_OR_RETURN(sweeps_.is_first_warm_up, WarmUp());
     if (sweeps_.is_first_warm_up) return true;
   }
+  collector_.set_open_segment(log_->append_position().segment_number);
   // Beside the jobs, which may always have more to do: they wait for what it finds.
   SLIP_ASSIGN_OR_RETURN(const bool sweeps,
                         expiry_sweep_.Step(std::bind_front(&EngineImpl::VisitMortals, this)));

@@ -195,7 +195,7 @@ absl::StatusOr<bool> EngineImpl::StepKeyIndexer() {
     if (at_rest && HasFloor()) key_indexer_.RenewIfOutOfRoom(describe);
   }
   const absl::StatusOr<bool> more =
-      key_indexer_.Step(kBytesPerStep, at_rest,
+      key_indexer_.Step(kBytesPerStep, at_rest, floor(),
                         {.settle = settle, .settle_entry = settle_entry, .visit_from = visit_from});
   SLIP_RETURN_IF_ERROR(JudgeDerived(more.status()));
   return more;

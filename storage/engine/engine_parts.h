@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -127,27 +126,6 @@ struct CurrentRecord {
     return record.header.codec == Codec::kNone ? record.value : absl::string_view(raw);
   }
 };
-
-// A key of GetMany, and what memory has of it.
-struct SoughtKey {
-  base::KeyId key_id;
-  absl::optional<ReadResult> kept;  // By the value cache.
-  ValueCache::Lease lease;          // If it is not.
-  absl::optional<KeyDir::Lookup> lookup;
-};
-
-// A record that GetMany and GetRecords read together with others.
-struct WaitingRead {
-  size_t index = 0;  // Of its key.
-  base::KeyId key_id;
-  LocatedEntry located;
-  Lsn lsn = 0;  // As ReadResult::lsn.
-  ValueCache::Lease lease;
-  StartedLogRead read;
-};
-
-// The result, if it takes no read of the log.
-using BegunRead = std::variant<absl::StatusOr<ReadResult>, WaitingRead>;
 
 // What an engine has counted up to.
 struct EngineCounts {

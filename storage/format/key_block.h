@@ -41,6 +41,7 @@ class KeyBlockBuilder {
  private:
   std::string bytes_;
   std::string last_key_;  // Empty: the next key starts a block.
+  KeyState last_bound_{};
   size_t key_count_ = 0;
   size_t raw_bytes_ = 0;
 };

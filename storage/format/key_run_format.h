@@ -19,7 +19,7 @@
 namespace slipstream::storage {
 
 inline constexpr uint64_t kKeyRunMagic = 0x5359454b'50494c53;  // "SLIPKEYS"
-inline constexpr uint32_t kKeyRunFormatVersion = 1;
+inline constexpr uint32_t kKeyRunFormatVersion = 2;
 
 // The header as it stands at the beginning of the first page, whose rest is zeros.
 struct KeyRunHeader {
@@ -34,9 +34,11 @@ struct KeyRunHeader {
   uint64_t fences_bytes = 0;
   uint64_t file_bytes = 0;
   uint32_t fences_crc32c = 0;
-  uint32_t reserved = 0;
+  // The next two are 0 in version 1.
+  uint32_t quarter_bound = 0;    // A quarter of the keys have this bound or a lesser one; 0: none.
+  uint64_t unbounded_count = 0;  // Of keys that may expire, and have no bound.
 };
-static_assert(sizeof(KeyRunHeader) == 80 && std::is_trivially_copyable_v<KeyRunHeader>);
+static_assert(sizeof(KeyRunHeader) == 88 && std::is_trivially_copyable_v<KeyRunHeader>);
 
 // Returns the header's page with its checksum.
 std::string EncodeKeyRunHeader(KeyRunHeader header);

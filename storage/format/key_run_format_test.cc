@@ -104,7 +104,7 @@ TEST(KeyRunFormatTest, AHeaderThatCannotBeIsRefused) {
                 StatusIs(absl::StatusCode::kDataLoss));
   }
   KeyRunHeader newer = good;
-  newer.format_version = 2;
+  newer.format_version = kKeyRunFormatVersion + 1;
   EXPECT_THAT(DecodeKeyRunHeader(EncodeKeyRunHeader(newer)),
               StatusIs(absl::StatusCode::kFailedPrecondition));
 }

@@ -11,7 +11,8 @@
 namespace slipstream::storage {
 namespace {
 
-// A key's length and, above it, its state, stand before it.
+// A key's length and, above it, its state, stand before it. A bound stands behind it.
+constexpr size_t kHeadBytes = sizeof(uint16_t);
 constexpr int kStateShift = 14;
 static_assert(kKeyBytesCeiling < (1 << kStateShift));
 
@@ -79,12 +80,14 @@ KeyChunk::KeyChunk(size_t capacity)
     : capacity_(capacity), buffer_(std::make_unique_for_overwrite<char[]>(capacity)) {}
 
 bool KeyChunk::Add(absl::string_view key, KeyState state) {
-  if (bytes_ + kHeadBytes + key.size() > capacity_) return false;
+  const size_t bytes = BytesOf(key, state);
+  if (bytes_ + bytes > capacity_) return false;
   char* const place = buffer_.get() + bytes_;
-  base::StoreLittle(static_cast<uint16_t>(key.size() | static_cast<size_t>(state) << kStateShift),
-                    place);
+  const auto kind = static_cast<size_t>(std::min(state, KeyState::kLeastBound));
+  base::StoreLittle(static_cast<uint16_t>(key.size() | kind << kStateShift), place);
   std::memcpy(place + kHeadBytes, key.data(), key.size());
-  bytes_ += kHeadBytes + key.size();
+  if (IsBound(state)) std::memcpy(place + kHeadBytes + key.size(), &state, sizeof(state));
+  bytes_ += bytes;
   return true;
 }
 
@@ -97,12 +100,15 @@ void KeyChunk::Append(const KeyChunk& other) {
 KeyChunk::Item KeyChunk::ItemAt(uint32_t offset) const {
   const char* const place = buffer_.get() + offset;
   const auto head = base::LoadLittle<uint16_t>(place);
-  return {.key = {place + kHeadBytes, head & ((size_t{1} << kStateShift) - 1)},
-          .state = static_cast<KeyState>(head >> kStateShift)};
+  Item item{.key = {place + kHeadBytes, head & ((size_t{1} << kStateShift) - 1)},
+            .state = static_cast<KeyState>(head >> kStateShift)};
+  if (IsBound(item.state))
+    std::memcpy(&item.state, item.key.data() + item.key.size(), sizeof(item.state));
+  return item;
 }
 
 uint32_t KeyChunk::OffsetBehind(uint32_t offset, const Item& item) {
-  return offset + static_cast<uint32_t>(kHeadBytes + item.key.size());
+  return offset + static_cast<uint32_t>(BytesOf(item.key, item.state));
 }
 
 SortedOffsets SortKeys(const KeyChunk& chunk, size_t bytes, const ListRange& range) {

@@ -19,8 +19,10 @@ namespace slipstream::storage {
 // thread may read so much of it at any time.
 class KeyChunk {
  public:
-  // What a key takes beside itself.
-  static constexpr size_t kHeadBytes = sizeof(uint16_t);
+  // Returns what a key takes in a chunk.
+  static size_t BytesOf(absl::string_view key, KeyState state) {
+    return sizeof(uint16_t) + key.size() + (IsBound(state) ? sizeof(state) : 0);
+  }
 
   // Has room for `capacity` bytes.
   explicit KeyChunk(size_t capacity);

@@ -193,8 +193,25 @@ size_t KeyIndex::RunsToMergeIn(const KeyLayers& layers, bool at_rest) const {
   }
   const absl::Span<const uint64_t> tier = absl::MakeSpan(run_bytes).first(RunsToMerge(run_bytes));
   if (!tier.empty() && room_.MayMerge(std::reduce(tier.begin(), tier.end()))) return tier.size();
-  const size_t run_count = at_rest ? RunsToMergeWhenIdle(run_bytes) : 0;
+  if (!at_rest) return 0;
+  const size_t run_count =
+      HasManyLapsed(layers) ? run_bytes.size() : RunsToMergeWhenIdle(run_bytes);
   return run_count != 0 && room_.MayMergeAll(file_bytes()) ? run_count : 0;
+}
+
+// Whether an eighth of the runs' keys have lapsed, at least.
+bool KeyIndex::HasManyLapsed(const KeyLayers& layers) {
+  uint64_t key_count = 0;
+  uint64_t due_count = 0;
+  for (const std::shared_ptr<const KeyRun>& run : layers.runs()) {
+    key_count += run->key_count();
+    if (HasLapsed(run->quarter_bound(), layers.floor())) due_count += run->key_count();
+  }
+  return due_count != 0 && 2 * due_count >= key_count;
+}
+
+bool KeyIndex::has_all_bounds() const {
+  return std::ranges::all_of(layers_.runs(), [](const auto& run) { return run->has_all_bounds(); });
 }
 
 absl::StatusOr<bool> KeyIndex::StepMerge(KeyLayers& layers, size_t bytes) {

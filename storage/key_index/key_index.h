@@ -100,6 +100,10 @@ class KeyIndex {
   bool is_spilling() const { return layers_.is_spilling(); }
   // Spills and merges leave so much of the disk free.
   void set_kept_bytes(uint64_t bytes) { room_.set_kept_bytes(bytes); }
+  // As KeyLayers::set_floor.
+  void set_floor(const Floor& floor) { layers_.set_floor(floor); }
+  // Whether every key that may expire has a bound, and so leaves by itself.
+  bool has_all_bounds() const;
   // Whether the build under way has read more keys than the disk has room for.
   bool is_build_stalled() const;
   // Ends a merge that is under way, so that its space is free again.
@@ -123,6 +127,7 @@ class KeyIndex {
   absl::StatusOr<bool> TakeUp(const Location& needed);
   absl::StatusOr<bool> StepLayers(KeyLayers& layers, size_t bytes, bool at_rest);
   size_t RunsToMergeIn(const KeyLayers& layers, bool at_rest) const;
+  static bool HasManyLapsed(const KeyLayers& layers);
   absl::StatusOr<bool> StepMerge(KeyLayers& layers, size_t bytes);
   absl::Status WriteCatalog(absl::FunctionRef<absl::Status()> sync_log);
   void RemoveReplaced(KeyLayers& layers);

@@ -26,7 +26,7 @@ void KeyLayers::Add(uint8_t shard, absl::string_view key, KeyState state) {
   absl::MutexLock lock(&lane.mutex);
   if (lane.chunk != nullptr && lane.chunk->Add(key, state)) return;
   Seal(lane);
-  lane.chunk = std::make_shared<KeyChunk>(std::max(kChunkBytes, KeyChunk::kHeadBytes + key.size()));
+  lane.chunk = std::make_shared<KeyChunk>(std::max(kChunkBytes, KeyChunk::BytesOf(key, state)));
   recent_bytes_.fetch_add(lane.chunk->memory_bytes(), std::memory_order_relaxed);
   SLIP_CHECK(lane.chunk->Add(key, state));
 }
@@ -94,7 +94,7 @@ std::unique_ptr<KeyRunMaker> KeyLayers::MakerOf(KeyCursors newest_first, bool ha
       KeyRunIdentity{.node_id = options_.node_id,
                      .run_number = options_.next_run_number->fetch_add(1)},
       std::move(newest_first),
-      has_older ? KeyRunMaker::GoneKeys::kKeep : KeyRunMaker::GoneKeys::kLeaveOut);
+      has_older ? KeyRunMaker::GoneKeys::kKeep : KeyRunMaker::GoneKeys::kLeaveOut, floor_);
 }
 
 void KeyLayers::StartSpill() {

@@ -83,6 +83,10 @@ class KeyLayers {
   // Whether there is, or will be, something older than all of this: then it has to be said of keys
   // that they are gone. Not at first.
   void set_hides_older(bool hides_older) { hides_older_ = hides_older; }
+  // Spills and merges that start from now on take a key whose bound has lapsed for one that is
+  // gone.
+  void set_floor(const Floor& floor) { floor_ = floor; }
+  const Floor& floor() const { return floor_; }
   // Forgets all; files stay.
   void Clear() ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -125,6 +129,7 @@ class KeyLayers {
 
   // The owner's.
   bool hides_older_ = false;
+  Floor floor_;
   size_t spill_chunk_count_ = 0;   // Of sealed_, from the front: they are being moved; 0: none.
   size_t sorted_chunk_count_ = 0;  // Of sealed_, from the front.
   std::unique_ptr<KeyRunMaker> spill_;  // Null until they are sorted.

@@ -50,6 +50,10 @@ class KeyRun {
   const KeyFences& fences() const { return fences_; }
   uint64_t number() const { return header_.run_number; }
   uint64_t key_count() const { return header_.key_count; }
+  // Whether every key that may expire has a bound.
+  bool has_all_bounds() const { return header_.format_version > 1 && header_.unbounded_count == 0; }
+  // When this has lapsed, so has a quarter of the keys at least.
+  KeyState quarter_bound() const { return static_cast<KeyState>(header_.quarter_bound); }
   uint64_t file_bytes() const { return header_.file_bytes; }
   const std::string& path() const { return path_; }
   uint64_t memory_bytes() const { return sizeof(*this) + fences_.memory_bytes(); }

@@ -13,11 +13,12 @@ constexpr size_t kBytesPerKey = 16;
 }  // namespace
 
 KeyRunMaker::KeyRunMaker(FileSystem* fs, std::string directory, const KeyRunIdentity& identity,
-                         KeyCursors newest_first, GoneKeys gone_keys)
+                         KeyCursors newest_first, GoneKeys gone_keys, const Floor& floor)
     : fs_(fs),
       directory_(std::move(directory)),
       identity_(identity),
       gone_keys_(gone_keys),
+      floor_(floor),
       keys_(std::move(newest_first), KeyOrder::kRising) {}
 
 void KeyRunMaker::Abandon() {
@@ -32,11 +33,12 @@ absl::StatusOr<bool> KeyRunMaker::Step(size_t bytes) {
       return false;
     }
     done += keys_.key().size() + kBytesPerKey;
-    if (keys_.state() == KeyState::kGone && gone_keys_ == GoneKeys::kLeaveOut) continue;
+    const KeyState state = HasLapsed(keys_.state(), floor_) ? KeyState::kGone : keys_.state();
+    if (state == KeyState::kGone && gone_keys_ == GoneKeys::kLeaveOut) continue;
     if (writer_ == nullptr) {
       SLIP_ASSIGN_OR_RETURN(writer_, KeyRunWriter::Create(fs_, directory_, identity_));
     }
-    SLIP_RETURN_IF_ERROR(writer_->Add(keys_.key(), keys_.state()));
+    SLIP_RETURN_IF_ERROR(writer_->Add(keys_.key(), state));
   }
   return true;
 }

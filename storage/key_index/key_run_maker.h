@@ -22,9 +22,10 @@ class KeyRunMaker {
   // What becomes of keys that are gone: they hide what older runs say, if there are any.
   enum class GoneKeys : uint8_t { kKeep, kLeaveOut };
 
-  // `newest_first` walk in rising order. `fs` must outlive the maker.
+  // `newest_first` walk in rising order. `fs` must outlive the maker. A key whose bound has lapsed
+  // under `floor` is gone.
   KeyRunMaker(FileSystem* fs, std::string directory, const KeyRunIdentity& identity,
-              KeyCursors newest_first, GoneKeys gone_keys);
+              KeyCursors newest_first, GoneKeys gone_keys, const Floor& floor = {});
   // Takes about `bytes` bytes of keys; returns whether there is more to do. DATA_LOSS of what is
   // read; of what is written, as File::Write.
   absl::StatusOr<bool> Step(size_t bytes);
@@ -44,6 +45,7 @@ class KeyRunMaker {
   const std::string directory_;
   const KeyRunIdentity identity_;
   const GoneKeys gone_keys_;
+  const Floor floor_;
   KeyMerge keys_;
   std::unique_ptr<KeyRunWriter> writer_;  // Null before the first key, and once all is done.
   std::shared_ptr<const KeyRun> run_;

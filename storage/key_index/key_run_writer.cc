@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <iterator>
 #include <utility>
 
 #include "base/check.h"
@@ -15,6 +16,7 @@ namespace {
 constexpr size_t kBytesPerWrite = 128 << 10;
 // A sync follows so many written bytes, so that none of them takes long.
 constexpr uint64_t kBytesPerSync = 8 << 20;
+constexpr size_t kCountedBoundsMax = 256;
 
 }  // namespace
 
@@ -45,7 +47,30 @@ absl::Status KeyRunWriter::Add(absl::string_view key, KeyState state) {
   }
   block_.Add(key, state);
   ++key_count_;
+  if (state == KeyState::kMayExpire) ++unbounded_count_;
+  if (IsBound(state)) CountBound(state);
   return absl::OkStatus();
+}
+
+void KeyRunWriter::CountBound(KeyState bound) {
+  ++counts_by_bound_[bound];
+  if (counts_by_bound_.size() <= kCountedBoundsMax) return;
+  // Every other bound counts as the next one.
+  for (auto each = counts_by_bound_.begin();
+       each != counts_by_bound_.end() && std::next(each) != counts_by_bound_.end(); ++each) {
+    const uint64_t count = each->second;
+    each = counts_by_bound_.erase(each);
+    each->second += count;
+  }
+}
+
+KeyState KeyRunWriter::QuarterBound() const {
+  uint64_t count = 0;
+  for (const auto& [bound, its_count] : counts_by_bound_) {
+    count += its_count;
+    if (4 * count >= key_count_) return bound;
+  }
+  return {};
 }
 
 absl::Status KeyRunWriter::EndBlock() {
@@ -83,14 +108,17 @@ absl::Status KeyRunWriter::Finish() {
   const size_t whole_pages = (buffered_bytes_ + kPageBytes - 1) / kPageBytes * kPageBytes;
   std::memset(buffer_.data() + buffered_bytes_, 0, whole_pages - buffered_bytes_);
   if (whole_pages != 0) SLIP_RETURN_IF_ERROR(WriteBuffer(whole_pages));
-  const std::string header = EncodeKeyRunHeader({.node_id = identity_.node_id,
-                                                 .run_number = identity_.run_number,
-                                                 .key_count = key_count_,
-                                                 .block_count = fences_.block_count(),
-                                                 .fences_offset = fences_.end_offset(),
-                                                 .fences_bytes = fences.size(),
-                                                 .file_bytes = offset_,
-                                                 .fences_crc32c = base::Crc32c(fences)});
+  const std::string header =
+      EncodeKeyRunHeader({.node_id = identity_.node_id,
+                          .run_number = identity_.run_number,
+                          .key_count = key_count_,
+                          .block_count = fences_.block_count(),
+                          .fences_offset = fences_.end_offset(),
+                          .fences_bytes = fences.size(),
+                          .file_bytes = offset_,
+                          .fences_crc32c = base::Crc32c(fences),
+                          .quarter_bound = static_cast<uint32_t>(QuarterBound()),
+                          .unbounded_count = unbounded_count_});
   std::memcpy(buffer_.data(), header.data(), header.size());
   SLIP_RETURN_IF_ERROR(file_->Write(0, buffer_.view().substr(0, header.size())));
   SLIP_RETURN_IF_ERROR(file_->SyncData());

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -49,6 +50,8 @@ class KeyRunWriter {
  private:
   KeyRunWriter(FileSystem* fs, std::string directory, const KeyRunIdentity& identity);
 
+  void CountBound(KeyState bound);
+  KeyState QuarterBound() const;
   absl::Status EndBlock();
   absl::Status Append(absl::string_view bytes);
   absl::Status WriteBuffer(size_t count);
@@ -62,7 +65,9 @@ class KeyRunWriter {
   std::string separator_;  // Of the block that is being made.
   KeyFences fences_;
   uint64_t key_count_ = 0;
-  AlignedBuffer buffer_;  // The first buffered_bytes_ are to be written,
+  uint64_t unbounded_count_ = 0;
+  std::map<KeyState, uint64_t> counts_by_bound_;  // Bounds may be rounded up.
+  AlignedBuffer buffer_;                          // The first buffered_bytes_ are to be written,
   size_t buffered_bytes_ = 0;
   uint64_t offset_;  // here.
   uint64_t unsynced_bytes_ = 0;

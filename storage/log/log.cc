@@ -18,6 +18,13 @@
 namespace slipstream::storage {
 namespace {
 
+// Returns what a Put or a Delete means for LogSegment::bound.
+KeyState BoundOf(const RecordHeader& header) {
+  const bool is_mortal = header.type == RecordType::kDelete || header.expires_at_ms != 0;
+  return is_mortal && !IsStreamed(header) ? storage::BoundOf(header.hlc, header.expires_at_ms)
+                                          : KeyState::kGreatestBound;
+}
+
 // Calls between two tries to prepare a segment on a full disk, each of which writes until it fails.
 constexpr uint64_t kCallsPerRetry = 64;
 // On a full disk writes leave this part of the last segment that they may use to deletes,
@@ -175,7 +182,10 @@ absl::StatusOr<Lsn> Log::TryAppend(absl::Span<PendingRecord> records, AppendPurp
 
 // Adds `records`, for which there is room, and sets their locations.
 void Log::CopyInto(LogFrame& frame, absl::Span<PendingRecord> records) {
+  KeyState bound = frame.segment->bound.load(std::memory_order_relaxed);
   for (PendingRecord& record : records) {
+    if (bound != KeyState::kGreatestBound && IsChange(record.header))
+      bound = std::max(bound, BoundOf(record.header));
     char* const target = frame.payload_end();
     record.location = {
         .segment_number = static_cast<uint32_t>(frame.segment->number),
@@ -187,6 +197,7 @@ void Log::CopyInto(LogFrame& frame, absl::Span<PendingRecord> records) {
     std::copy(record.value.begin(), record.value.end(), value);
     frame.payload_bytes += static_cast<uint32_t>(record.bytes());
   }
+  frame.segment->bound.store(bound, std::memory_order_relaxed);
   frame.record_count += static_cast<uint32_t>(records.size());
 }
 
@@ -289,7 +300,8 @@ absl::StatusOr<LogBytes> Log::Read(const Location& location, size_t count) const
   return bytes;
 }
 
-absl::StatusOr<StartedLogRead> Log::StartRead(const Location& location, size_t count) const {
+absl::StatusOr<StartedLogRead> Log::StartRead(const Location& location, size_t count,
+                                              const StartedLogRead* last) const {
   StartedLogRead read{.location = location, .count = count};
   const bool written = PositionOf(location.segment_number, location.offset) <
                        written_position_.load(std::memory_order_acquire);
@@ -300,6 +312,9 @@ absl::StatusOr<StartedLogRead> Log::StartRead(const Location& location, size_t c
   }
   // If it was in no frame, it has been written meanwhile. No frame shares a page with another, so
   // these pages do not change under the read.
+  if (last != nullptr && last->location.segment_number == location.segment_number)
+    read.file = last->file;
+  if (read.file != nullptr) return read;
   const std::shared_ptr<LogSegment> segment = used_.Find(location.segment_number);
   if (segment == nullptr) {
     return absl::NotFoundError(absl::StrFormat("segment %d was dropped", location.segment_number));

@@ -80,9 +80,9 @@ class Log {
   // dropped; others as File::Read.
   absl::StatusOr<LogBytes> Read(const Location& location, size_t count) const
       ABSL_LOCKS_EXCLUDED(mutex_);
-  // The first half of it. Errors likewise.
-  absl::StatusOr<StartedLogRead> StartRead(const Location& location, size_t count) const
-      ABSL_LOCKS_EXCLUDED(mutex_);
+  // The first half of it. Errors likewise. `last`, an earlier read, may have the file at hand.
+  absl::StatusOr<StartedLogRead> StartRead(const Location& location, size_t count,
+                                           const StartedLogRead* last = nullptr) const;
 
   enum class Mode { kWrite, kSync };
   // Writes what was appended before the call and, with kSync, syncs; returns durable_lsn().

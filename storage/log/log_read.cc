@@ -43,8 +43,11 @@ JoinedReads::JoinedReads(FileSystem* fs, absl::Span<const StartedLogRead* const>
     }
   }
   if (on_disk.empty()) return;
-  std::sort(on_disk.begin(), on_disk.end(),
-            [reads](size_t a, size_t b) { return reads[a]->location < reads[b]->location; });
+  const auto is_before = [reads](size_t a, size_t b) {
+    return reads[a]->location < reads[b]->location;
+  };
+  if (!std::is_sorted(on_disk.begin(), on_disk.end(), is_before))
+    std::sort(on_disk.begin(), on_disk.end(), is_before);
 
   for (absl::Span<const size_t> rest = on_disk; !rest.empty();) {
     const size_t count = ReadRound(fs, reads, rest);

@@ -11,6 +11,7 @@
 #include "storage/entry.h"
 #include "storage/format/segment.h"
 #include "storage/io/file_system.h"
+#include "storage/key_state.h"
 
 namespace slipstream::storage {
 
@@ -42,6 +43,9 @@ struct LogSegment {
   std::atomic<bool> holds_writes{false};
   // Commits of streamed transactions: dead or not, they are copied or kept.
   std::atomic<bool> holds_commits{false};
+  // The greatest bound of the Puts and Deletes that were appended in this life. One that no floor
+  // may collect counts as kGreatestBound.
+  std::atomic<KeyState> bound{KeyState::kLeastBound};
 };
 
 // A segment that takes no more frames and is durable whole; a snapshot that stays true until it is
@@ -54,6 +58,7 @@ struct SealedSegment {
   bool holds_writes = false;
   bool holds_commits = false;
   bool damaged = false;  // Open reported damage of it.
+  KeyState bound = KeyState::kGreatestBound;
 };
 
 // Returns what `segment` is as one that takes no more frames.
@@ -67,7 +72,8 @@ inline SealedSegment Describe(const LogSegment& segment) {
           .record_bytes = segment.record_bytes.load(std::memory_order_relaxed),
           .holds_writes = segment.holds_writes.load(std::memory_order_relaxed),
           .holds_commits = segment.holds_commits.load(std::memory_order_relaxed),
-          .damaged = segment.damaged};
+          .damaged = segment.damaged,
+          .bound = segment.bound.load(std::memory_order_relaxed)};
 }
 
 // A segment as part of the log at one moment.

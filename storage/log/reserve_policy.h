@@ -14,11 +14,11 @@ namespace slipstream::storage {
 // Thread-safe.
 class ReservePolicy {
  public:
-  // Whether the frames have been long before each of the last three calls: no short burst does
+  // Whether the frames have been long before each of the last two calls: no short burst does
   // that.
   bool Wants(const LogCounts& counts) {
     long_count_ = making_.MeanBytes(counts, 64) >= kLongFrameBytes ? long_count_ + 1 : 0;
-    return !is_refused_ && long_count_ >= 3;
+    return !is_refused_ && long_count_ >= 2;
   }
   // Whether the last few hundred have been short, so that the log should leave such a segment.
   bool Regrets(const LogCounts& counts) {

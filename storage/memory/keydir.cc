@@ -10,7 +10,7 @@ namespace slipstream::storage {
 namespace {
 
 // Keys whose memory FindMany waits for at once: so much of it fits the nearest cache.
-constexpr size_t kFoundAtOnce = 16;
+constexpr size_t kFoundAtOnce = 32;
 
 }  // namespace
 
@@ -65,7 +65,8 @@ std::vector<KeyDir::Lookup> KeyDir::FindMany(absl::Span<const base::KeyId> key_i
       const absl::Span<const size_t> some = absl::MakeConstSpan(order).subspan(begin, end - begin);
       begin = end;
       absl::MutexLock lock(&stripe.mutex);
-      for (const IdTable::Part part : {IdTable::Part::kList, IdTable::Part::kItem}) {
+      for (const IdTable::Part part :
+           {IdTable::Part::kBucket, IdTable::Part::kList, IdTable::Part::kItem}) {
         for (const size_t i : some) {
           stripe.shards[key_ids[i].shard() % kShardsPerStripe].table.Prefetch(key_ids[i], part);
         }

@@ -475,7 +475,8 @@ absl::Status Script::WriteSome() {
 }
 
 void Script::MayExpire(Mutation& mutation) {
-  if (!has_expiring_ || mutation.kind == Mutation::Kind::kDelete || rng_.Below(2) == 0) return;
+  if (!has_expiring_ || mutation.kind == Mutation::Kind::kDelete) return;
+  if (rng_.Below(is_lapsing_ ? 24 : 2) == 0) return;
   mutation.expires_at_ms = kExpiryMs;
 }
 
@@ -523,6 +524,11 @@ absl::Status Script::RaiseFloor() {
   const base::Hlc last = engine_->last_hlc();
   Floor floor{.hlc = last - std::min(last, rng_.Below(2) * rng_.Below(8))};
   if (rng_.Below(2) == 0) floor.expiry_horizon_ms = kExpiryMs;
+  if (is_lapsing_ && floor.hlc == last && last != 0) {
+    const absl::Time later = base::TimeFromHlc(last) + absl::Seconds(1);
+    floor = {.hlc = base::HlcFromTime(later),
+             .expiry_horizon_ms = static_cast<uint64_t>(absl::ToUnixMillis(later))};
+  }
   SLIP_RETURN_IF_ERROR(engine_->RaiseFloor(floor));
   account_.Raised(floor);
   account_.Durable(engine_->durable_lsn());

@@ -146,6 +146,10 @@ class Script {
   // tombstone of that version, or of another actor's records on both sides of the floor.
   void set_filling() { is_filling_ = true; }
 
+  // With set_collecting: makes nearly every put expire, and the floor pass whole seconds, so that
+  // bounds lapse and segments go unread.
+  void set_lapsing() { is_lapsing_ = true; }
+
   Account& account() { return account_; }
   // Null unless the last Open succeeded.
   Engine* engine() { return engine_.get(); }
@@ -174,6 +178,7 @@ class Script {
   bool has_expiring_ = false;
   bool is_collecting_ = false;
   bool is_filling_ = false;
+  bool is_lapsing_ = false;
   Account account_;
   std::unique_ptr<Engine> engine_;
   std::unique_ptr<WriteStream> stream_;  // Null: none is open.

@@ -16,6 +16,7 @@ from pathlib import Path
 
 import cluster
 import redis_load
+from bulk_load import BulkLoad
 from clocks import (EAGER, HOUR, count_missing, put_sessions, set_clock, set_clock_right,
                     wait_until_dropped)
 from cluster import harness, kv, outcome_of, wait_for_outcome
@@ -591,6 +592,27 @@ class FromVersionWithListsTest(RollingUpgradeWithMirrors, edges.TestCase):
                                          ("zadd", "z", -len(pushed), pushed[-1]), "zrange z 0 -1"),
                          [len(pushed), pushed, 1, pushed[::-1]], node.name)
       cluster.wait_for_agreement(new)
+
+  def test_a_bulk_load_goes_on_while_each_node_is_upgraded(self):
+    nodes = self.start_with_certificates()
+    expected = []
+    for node, writer in zip(nodes, nodes[1:] + nodes[:1]):
+      with BulkLoad(writer, prefix=node.name) as load:
+        load.wait_for_progress()
+        self.assertEqual(node.stop(), 0)
+        load.wait_for_progress()
+        node.program = cluster.Node.program
+        node.start()
+        cluster.wait_for_votes(nodes)
+        load.wait_for_progress()
+      expected += load.lines()
+      self.wait_until_converged(node)
+    cluster.wait_for_agreement(nodes[0])
+    for node in nodes:
+      exported = node.slipctl("export", "--format=tsv")
+      self.assertEqual(exported.code, 0, node.name)
+      self.assertTrue(sorted(exported.text.splitlines()) == sorted(expected), node.name)
+    self.assert_no_faults(nodes)
 
   def test_a_kept_upload_loses_nothing_while_its_edge_and_its_hub_are_upgraded(self):
     hub = self.start_with_certificates()

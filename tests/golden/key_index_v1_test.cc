@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "base/check.h"
+#include "base/coding.h"
 #include "base/crc32c.h"
 #include "base/testing/status_matchers.h"
 #include "gtest/gtest.h"
@@ -166,6 +167,7 @@ TEST(KeyIndexV1Test, GoldenCatalogIsReadAndNamesTheGoldenRun) {
       std::shared_ptr<const KeyRun> run,
       KeyRun::Open(&fs, kDirectory,
                    {.node_id = catalog.node_id, .run_number = catalog.run_numbers.front()}));
+  EXPECT_FALSE(run->has_all_bounds());
   const std::unique_ptr<KeyCursor> cursor =
       NewRunCursor(std::move(run), ListRange(), KeyOrder::kRising, KeyRunReads::kGrowing);
   std::vector<Said> keys;
@@ -177,7 +179,7 @@ TEST(KeyIndexV1Test, GoldenCatalogIsReadAndNamesTheGoldenRun) {
   EXPECT_EQ(keys, GoldenKeys());
 }
 
-TEST(KeyIndexV1Test, WriterStillProducesTheGoldenRun) {
+TEST(KeyIndexV1Test, WithoutBoundsTheWriterChangesOnlyTheHeader) {
   MemoryFileSystem fs;
   ASSERT_OK(fs.CreateDirectory(kDirectory));
   ASSERT_OK_AND_ASSIGN(const std::unique_ptr<KeyRunWriter> writer,
@@ -185,8 +187,46 @@ TEST(KeyIndexV1Test, WriterStillProducesTheGoldenRun) {
   for (const auto& [key, state] : GoldenKeys()) ASSERT_OK(writer->Add(key, state));
   ASSERT_OK(writer->Finish());
   const std::string bytes = fs.Contents(JoinPath(kDirectory, kRunName));
-  Keep(kRunName, bytes);
-  EXPECT_TRUE(bytes == ReadGolden(kRunName));
+  std::string expected = ReadGolden(kRunName);
+  expected[12] = 2;  // format_version
+  expected[80] = 2;  // unbounded_count
+  base::StoreLittle(base::Crc32c(absl::string_view(expected).substr(12, 4084)), &expected[8]);
+  EXPECT_TRUE(bytes == expected);
+}
+
+TEST(KeyIndexV2Test, BoundsStandAsThePageSays) {
+  MemoryFileSystem fs;
+  ASSERT_OK(fs.CreateDirectory(kDirectory));
+  const std::vector<Said> keys = {{"a", KeyState{200}},
+                                  {"b", KeyState::kLive},
+                                  {"c", KeyState{197}},
+                                  {"d", KeyState::kGreatestBound},
+                                  {"e", KeyState::kLeastBound}};
+  ASSERT_OK_AND_ASSIGN(const std::unique_ptr<KeyRunWriter> writer,
+                       KeyRunWriter::Create(&fs, kDirectory, kIdentity));
+  for (const auto& [key, state] : keys) ASSERT_OK(writer->Add(key, state));
+  ASSERT_OK(writer->Finish());
+  const std::string file = fs.Contents(JoinPath(kDirectory, kRunName));
+  absl::string_view header = absl::string_view(file).substr(76);
+  EXPECT_EQ(TakeNumber(header, 4), 197u) << "quarter_bound";
+  EXPECT_EQ(TakeNumber(header, 8), 0u) << "unbounded_count";
+  absl::string_view block = absl::string_view(file).substr(4096 + 4);
+  const uint64_t greatest = UINT32_MAX;
+  const std::vector<uint64_t> distances = {400, 0, 5, 2 * (greatest - 197), 2 * (greatest - 3) - 1};
+  for (size_t i = 0; i < keys.size(); ++i) {
+    EXPECT_EQ(TakeShortNumber(block), 0u);
+    EXPECT_EQ(TakeShortNumber(block), i == 1 ? 4u + 1 : 4u + 3);
+    if (i != 1) EXPECT_EQ(TakeShortNumber(block), distances[i]);
+    EXPECT_EQ(TakeBytes(block, 1), keys[i].first);
+  }
+  ASSERT_OK_AND_ASSIGN(std::shared_ptr<const KeyRun> run, KeyRun::Open(&fs, kDirectory, kIdentity));
+  EXPECT_TRUE(run->has_all_bounds());
+  const std::unique_ptr<KeyCursor> cursor =
+      NewRunCursor(std::move(run), ListRange(), KeyOrder::kRising, KeyRunReads::kGrowing);
+  for (const auto& [key, state] : keys) {
+    ASSERT_OK(cursor->Next());
+    EXPECT_EQ(Said(cursor->key(), cursor->state()), Said(key, state));
+  }
 }
 
 TEST(KeyIndexV1Test, WriterStillProducesTheGoldenCatalog) {
