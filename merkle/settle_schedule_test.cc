@@ -30,7 +30,7 @@ class SettleScheduleTest : public ::testing::Test {
 };
 
 TEST_F(SettleScheduleTest, KeysInMemoryGetLittleTimeUnderLoadAndAllOfItAfterwards) {
-  const SettleSchedule::Step step{.took = absl::Milliseconds(10), .entry_count = 10'000};
+  const SettleSchedule::Step step{.took = absl::Milliseconds(10), .entry_count = 2'000};
   EXPECT_NEAR(ShareOfTime(step, 1000), 0.01, 0.001);
   EXPECT_GT(ShareOfTime(step, 50), 0.99);
 }

@@ -223,14 +223,14 @@ TEST(InspectKeyRunTest, SaysOfARunWithoutAHeaderThatItIsUnfinished) {
 
 TEST(InspectKeyRunTest, RefusesNewerFormats) {
   std::string catalog = ReadGolden(kCatalogName);
-  catalog[offsetof(storage::KeyCatalogHeader, format_version)] = 2;
+  catalog[offsetof(storage::KeyCatalogHeader, format_version)] = 3;
   const uint32_t crc = base::Crc32c(
       absl::string_view(catalog).substr(offsetof(storage::KeyCatalogHeader, format_version)));
   catalog.replace(offsetof(storage::KeyCatalogHeader, crc32c), sizeof(crc),
                   reinterpret_cast<const char*>(&crc), sizeof(crc));
-  for (const std::string& bytes : {storage::EncodeKeyRunHeader({.format_version = 2}), catalog}) {
+  for (const std::string& bytes : {storage::EncodeKeyRunHeader({.format_version = 3}), catalog}) {
     EXPECT_THAT(Inspect(bytes, ""),
-                StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("version 2")));
+                StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("version 3")));
   }
 }
 

@@ -4,6 +4,10 @@
 #include <memory>
 #include <utility>
 
+#include "base/error_reason.h"
+#include "gossip/marks/disk_state.h"
+#include "gossip/marks/level.h"
+
 namespace slipstream::node {
 namespace {
 
@@ -20,6 +24,18 @@ absl::Time ServerHost::Now() {
   const absl::Time wall = WallNow();
   if (parts_.replica->clock().Observe(wall, SteadyNow(), TimeSuspended)) WakeProtocol();
   return wall;
+}
+
+void ServerHost::RunWhenDurable(storage::Lsn lsn, Then then) {
+  if (lsn <= parts_.replica->engine().durable_lsn())
+    return parts_.commits->RunWhenDurable(lsn, std::move(then));
+  auto end = [then = std::move(then)](const absl::Status& status) mutable {
+    if (status.ok() || base::ReasonOf(status) != gossip::kReasonDiskHangs) return then(status);
+    then(base::WithReason(absl::DeadlineExceededError(
+                              "the node's disk hangs, so its last writes may or may not last"),
+                          gossip::kReasonOutcomeUnknown));
+  };
+  parts_.commits->RunWhenDurable(lsn, std::move(end), CommitQueue::OnHang::kRefuse);
 }
 
 void ServerHost::RunOnReader(Then then) { RunOn(*parts_.readers, std::move(then)); }

@@ -32,9 +32,8 @@ class ServerHost final : public Host {
   explicit ServerHost(const Parts& parts) : parts_(parts) {}
 
   absl::Time Now() override;
-  void RunWhenDurable(storage::Lsn lsn, Then then) override {
-    parts_.commits->RunWhenDurable(lsn, std::move(then));
-  }
+  // The wait ends with OUTCOME_UNKNOWN once the disk hangs, as a client may have no deadline.
+  void RunWhenDurable(storage::Lsn lsn, Then then) override;
   void RunOnReader(Then then) override;
   void RunOnWriter(Then then) override;
   void CallPeer(PeerCall call,

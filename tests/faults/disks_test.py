@@ -123,7 +123,7 @@ class DisksTest(cluster.TestCase):
     counted = harness.slipctl("count", endpoint=",".join(node.endpoint for node in nodes))
     self.assertEqual((counted.code, counted.text), (0, f"{count}\n"))
 
-  def test_no_redis_write_is_made_behind_one_that_hung_until_its_client_had_gone(self):
+  def start_with_redis_client(self) -> tuple:
     node, *_ = self.start("--redis-listen=127.0.0.1:0", "--redis-keys=*=local")
     host, port = re.findall(r"event=redis_listening .* endpoint=(\S+):(\d+)", node.log())[-1]
 
@@ -132,7 +132,16 @@ class DisksTest(cluster.TestCase):
       client.sendall(b"SET ready 1\r\n")
       return client if client.recv(1000) == b"+OK\r\n" else None
 
-    client = harness.wait_until(connect, cluster.SECONDS_MAX, "the Redis port is ready")
+    return node, harness.wait_until(connect, cluster.SECONDS_MAX, "the Redis port is ready")
+
+  def test_a_write_that_meets_a_hanging_disk_has_an_unknown_outcome(self):
+    node, client = self.start_with_redis_client()
+    node.disk.hang()
+    client.sendall(b"SET first 1\r\n")
+    self.assertRegex(client.recv(1000), b"^-ERR OUTCOME_UNKNOWN")
+
+  def test_no_redis_write_is_made_behind_one_that_hung_until_its_client_had_gone(self):
+    node, client = self.start_with_redis_client()
     node.disk.hang()
     client.sendall(b"SET first 1\r\n")
     time.sleep(2)  # This is the length of the accident.
