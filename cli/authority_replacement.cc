@@ -20,6 +20,8 @@
 namespace slipstream::cli {
 namespace {
 
+// gRPC goes on showing the earlier certificate for up to a second after the node has the new one.
+constexpr absl::Duration kShowingTime = absl::Seconds(2);
 using Stage = AuthorityDirectory::Stage;
 
 // Files that were copied just now take a node a moment.
@@ -78,6 +80,7 @@ absl::Status AskMembers(const Session& session, const std::string& authority, Ne
                           Client::Connect(one, session.timeout));
     SLIP_RETURN_IF_ERROR(AwaitMember(*client, authority, need));
   }
+  if (need == Need::kShowCertificate) absl::SleepFor(kShowingTime);
   return absl::OkStatus();
 }
 

@@ -112,6 +112,26 @@ TEST(ServerLimitsTest, CallsBeyondTheLimitAreRefusedUntilOthersEnd) {
   EXPECT_OK(first.Finish());
 }
 
+TEST(ServerLimitsTest, APipelineBeyondTheLimitTellsOfItsWritesButHoldsNoValues) {
+  TestServer server(WithCallLimits({.bytes_max = 150'000}));
+  ASSERT_OK(server.Put("large", std::string(100'000, 'v')));
+  OpenPipeline pipeline(server);
+  v1::PipelineRequest group;
+  for (const auto kind :
+       {v1::OPERATION_KIND_GET, v1::OPERATION_KIND_GET, v1::OPERATION_KIND_DELETE}) {
+    v1::Operation& operation = *group.add_operations();
+    operation.set_kind(kind);
+    operation.set_key("large");
+  }
+  ASSERT_TRUE(pipeline.stream().Write(group));
+  v1::PipelineResponse response;
+  ASSERT_TRUE(pipeline.stream().Read(&response));
+  EXPECT_EQ(response.results(0).reason(), base::kReasonTooBusy);
+  EXPECT_EQ(response.results(1).value(), "");
+  EXPECT_EQ(response.results(2).code(), 0);
+  ExpectTooBusy(pipeline.Finish());
+}
+
 TEST(ServerLimitsTest, ARefusalSaysWhenToTryAgain) {
   TestServer server(WithCallLimits({.calls_max = 0}));
   grpc::ClientContext context;

@@ -55,6 +55,14 @@ std::string WithError(const std::string& results, absl::Span<const size_t> writt
   return response.SerializeAsString();
 }
 
+// Returns the encoded `results`, with `error` in place of each value.
+std::string WithoutValues(std::vector<OperationResult> results, const absl::Status& error) {
+  for (OperationResult& result : results) {
+    if (!result.value.empty()) result = {.status = error};
+  }
+  return EncodeResults(results);
+}
+
 // One stream. Thread-safe; destroys itself when gRPC is done with it, which is after Finish, which
 // is when no group is being run or waits to be durable.
 //
@@ -230,7 +238,7 @@ class PipelineStream final : public PipelineReactor, public DrainableStream {
   bool Place(std::unique_ptr<Group> group) {
     Group* const added = group.get();
     group->response.set_id(request_->message.id());
-    const std::vector<OperationResult> results = group->run->TakeResults();
+    std::vector<OperationResult> results = group->run->TakeResults();
     group->results = EncodeResults(results);
     group->result_count = results.size();
     group->bytes = group->results.size();
@@ -238,8 +246,10 @@ class PipelineStream final : public PipelineReactor, public DrainableStream {
     bool has_more = false;
     {
       absl::MutexLock lock(&mutex_);
-      // What was written stands: the answer is sent, but nothing more is run.
+      // What was written stands: the answer is sent, but nothing more is run. Values are left out,
+      // as a client that reads nothing would hold them beyond the limit.
       if (const absl::Status status = call_.ticket().AddBytes(group->bytes); !status.ok()) {
+        WithoutValues(std::move(results), status).swap(group->results);
         group->bytes = 0;
         EndInput(status);
       }
