@@ -21,6 +21,7 @@
 #include "cli/member_command.h"
 #include "cli/mirror/mirror_command.h"
 #include "cli/proof_commands.h"
+#include "cli/redis/failover_command.h"
 #include "cli/redis/user_command.h"
 #include "cli/scan_commands.h"
 #include "cli/snapshot_command.h"
@@ -57,6 +58,7 @@ int main(int argc, char** argv) {
   slipstream::cli::SyncCommand sync_command;
   slipstream::cli::ClusterCommands cluster_commands;
   slipstream::cli::MemberCommand member_command;
+  slipstream::cli::FailoverCommand failover_command;
   slipstream::cli::MirrorCommand mirror_command;
   slipstream::cli::DiffCommand diff_command;
   slipstream::cli::ProofCommands proof_commands;
@@ -79,6 +81,7 @@ int main(int argc, char** argv) {
   sync_command.Register(line);
   cluster_commands.Register(line);
   member_command.Register(line);
+  failover_command.Register(line);
   mirror_command.Register(line);
   diff_command.Register(line);
   proof_commands.Register(line);

@@ -87,7 +87,7 @@ void Configure(const ServerOptions& options, grpc::ServerBuilder& builder) {
                              kClientPingIntervalMinMs);
   builder.SetMaxReceiveMessageSize(options.message_bytes_max);
   builder.SetMaxSendMessageSize(-1);  // Answers are bounded where they are made.
-  builder.SetResourceQuota(grpc::ResourceQuota("slipstream").Resize(kGrpcBytesMax));
+  builder.SetResourceQuota(grpc::ResourceQuota("slipstream").Resize(options.grpc_bytes_max));
   // Reflection is the one service with threads of its own; it needs no more than these.
   builder.SetSyncServerOption(grpc::ServerBuilder::SyncServerOption::NUM_CQS, 1);
   builder.SetSyncServerOption(grpc::ServerBuilder::SyncServerOption::MIN_POLLERS, 1);
@@ -217,6 +217,7 @@ absl::Status Server::Open(storage::FileSystem* fs) {
               .background = &background_serving_,
               .background_reads = &background_reads_,
               .fleet = fleet_.get(),
+              .group_news = &group_news_,
               .snapshots = snapshots_.get(),
               .records = &call_records_,
               .data_directory = options_.data_directory,
@@ -297,6 +298,8 @@ absl::Status Server::OpenRedisPort() {
                                           .gate = &gate_,
                                           .access_log = &call_records_.access_log,
                                           .security = security(),
+                                          .group_news = &group_news_,
+                                          .listen_host = endpoint_.host,
                                           .connections = options_.connections,
                                           .handshake_time_max = options_.handshake_time_max}));
   serving_.redis = admin_serving_.redis = redis_.get();

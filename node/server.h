@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/random.h"
+#include "gossip/groups/group_news.h"
 #include "gossip/marks/level.h"
 #include "node/calls/served_call.h"
 #include "node/edge/edge_options.h"
@@ -78,6 +79,7 @@ struct ServerOptions {
   // watcher that has left its response for `watch_stall_max` is cancelled.
   size_t watch_bytes_max = 512 << 20;
   absl::Duration watch_stall_max = absl::Minutes(5);
+  size_t grpc_bytes_max = 512 << 20;  // Memory of gRPC's for all connections together.
   ConnectionOptions connections;
   // A connection that is older takes no new calls: clients make another one, and notice nothing.
   absl::Duration connection_age_max = absl::Hours(1);
@@ -115,8 +117,6 @@ struct ServerOptions {
 
 // A client of gRPC's takes no longer message than this unless it is told to.
 inline constexpr uint32_t kClientReceiveBytesDefault = 4 << 20;
-// Memory of gRPC's for all connections together.
-inline constexpr size_t kGrpcBytesMax = 512 << 20;
 
 // Thread-safe but for Drain.
 class Server {
@@ -183,6 +183,7 @@ class Server {
   // Each uses those before it, so that they are destroyed in the opposite order.
   const Callers callers_;
   CallRecords call_records_;
+  gossip::GroupNews group_news_;
   CallGate gate_;
   CallGate peer_gate_;
   CallGate admin_gate_;

@@ -56,6 +56,7 @@ const std::map<std::string, Access>& AccessOfMethods() {
       {"slipstream.v1.AdminService.ResumeMirror", Access::kAdminister},
       {"slipstream.v1.AdminService.CheckIn", Access::kRead},
       {"slipstream.v1.AdminService.ListEdges", Access::kRead},
+      {"slipstream.v1.AdminService.FailOver", Access::kAdminister},
       {"slipstream.v1.AdminService.ChangeMembers", Access::kAdminister},
       {"slipstream.v1.PeerService.ExchangeRoots", Access::kReplicate},
       {"slipstream.v1.PeerService.Reconcile", Access::kReplicate},

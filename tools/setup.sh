@@ -75,7 +75,7 @@ if $for_all; then
     ruby-activesupport ruby-redis
   )
   # What tests/programs runs against that port.
-  packages+=(php-symfony-cache php-symfony-lock python3-limits)
+  packages+=(php-predis php-symfony-cache php-symfony-lock python3-limits)
   # What the Go library is generated, built and tested with.
   packages+=(
     golang-github-golang-protobuf-1-5-dev golang-go golang-google-grpc-dev protoc-gen-go

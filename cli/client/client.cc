@@ -376,6 +376,8 @@ absl::Status Client::CatchUp(absl::Duration timeout) {
 absl::StatusOr<bool> Client::Renew() { return connection_->Renew(); }
 
 const std::string& Client::endpoint() const { return connection_->endpoint(); }
+v1::AdminService::Stub& Client::admin() { return connection_->admin(); }
+absl::Duration Client::call_timeout() const { return connection_->timeout(); }
 bool Client::is_limited() const { return connection_->is_limited(); }
 
 v1::Level Client::level() const { return connection_->consistency().level(); }
@@ -452,19 +454,6 @@ absl::StatusOr<Client::PrefixRoot> Client::RootOfPrefix(absl::string_view prefix
   return PrefixRoot{response->digests(0), response->damaged()};
 }
 
-absl::StatusOr<v1::CompareMirrorResponse> Client::CompareMirror(absl::string_view prefix,
-                                                                absl::Duration timeout) {
-  v1::CompareMirrorRequest request;
-  request.set_prefix(std::string(prefix));
-  return Call(&v1::AdminService::Stub::CompareMirror, connection_->admin(), request,
-              {endpoint(), timeout});
-}
-
-absl::Status Client::ResumeMirror(const v1::ResumeMirrorRequest& request) {
-  const CallOptions call{endpoint(), connection_->timeout()};
-  return Call(&v1::AdminService::Stub::ResumeMirror, connection_->admin(), request, call).status();
-}
-
 absl::StatusOr<v1::ListEdgesResponse> Client::ListEdges(const v1::ListEdgesRequest& request) {
   const auto response =
       connection_->AskAdmin(&v1::AdminService::Stub::ListEdges, request, absl::InfiniteDuration());
@@ -492,13 +481,6 @@ absl::StatusOr<v1::ChangeMembersResponse> Client::ChangeMembers(
 absl::StatusOr<v1::RootResponse> Client::Root(absl::Duration timeout,
                                               const v1::RootRequest& request) {
   return connection_->AskAdmin(&v1::AdminService::Stub::Root, request, timeout);
-}
-
-absl::StatusOr<v1::SaveSnapshotResponse> Client::SaveSnapshot(
-    const v1::SaveSnapshotRequest& request, absl::Duration timeout) {
-  // Another node would save it on another host.
-  return Call(&v1::AdminService::Stub::SaveSnapshot, connection_->admin(), request,
-              {endpoint(), timeout});
 }
 
 absl::StatusOr<v1::ProveResponse> Client::Prove(absl::string_view key) {

@@ -18,6 +18,7 @@
 #include "cli/client/consistency.h"
 #include "cli/terminal/session.h"
 #include "google/protobuf/repeated_ptr_field.h"
+#include "slipstream/v1/admin.grpc.pb.h"
 #include "slipstream/v1/admin.pb.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -110,6 +111,8 @@ class Client {
   absl::Status ResumeMirror(const v1::ResumeMirrorRequest& request);
   absl::StatusOr<v1::ListEdgesResponse> ListEdges(const v1::ListEdgesRequest& request = {});
 
+  absl::Status FailOver(const v1::FailOverRequest& request);
+
   absl::StatusOr<v1::StatusResponse> Status();
   absl::StatusOr<v1::ExplainResponse> Explain(absl::string_view key);
   // These two wait for at most `timeout`, and never longer than the client's.
@@ -168,6 +171,9 @@ class Client {
   class Connection;
 
   explicit Client(std::unique_ptr<Connection> connection);
+
+  v1::AdminService::Stub& admin();
+  absl::Duration call_timeout() const;
 
   std::unique_ptr<Connection> connection_;
 };

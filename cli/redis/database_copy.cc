@@ -1,5 +1,6 @@
 #include "cli/redis/database_copy.h"
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
@@ -20,6 +21,14 @@ constexpr size_t kRedisGroupBytesMax = 128 << 10;
 void NamedCount::Add(absl::string_view name) {
   if (count++ == 0) first = std::string(name.substr(0, 100));
 }
+
+DatabaseCopy::Sent::Sent(const RedisReader::Key& key)
+    : name(key.name),
+      bytes(key.name.size() + key.value.size()),
+      is_set(key.is_set),
+      // Behind its magic come the encoding and three bytes that are 0.
+      is_hyper_log_log(absl::StartsWith(key.value, "HYLL") && key.value.size() >= 16 &&
+                       key.value.substr(5, 3) == std::string(3, '\0')) {}
 
 absl::StatusOr<bool> DatabaseCopy::Survey() {
   const bool may_be_served = !port_.is_told || RedisNameOf(prefix_, port_.rules).has_value();
@@ -105,12 +114,12 @@ absl::StatusOr<std::optional<RedisReader::Key>> DatabaseCopy::NextToStore(RedisR
                                      : ", which the node does not say that it serves");
     }
     if (key->why_left_out.empty()) return key;
-    SLIP_RETURN_IF_ERROR(LeaveOut(key->name, key->why_left_out));
+    SLIP_RETURN_IF_ERROR(LeaveOut(Sent(*key), key->why_left_out));
   }
 }
 
 absl::Status DatabaseCopy::StoreAlone(RedisReader::Key key) {
-  const std::string name = key.name;
+  const Sent sent(key);
   bool is_sent = false;
   const absl::Status status = Send([&](v1::PipelineRequest& group) {
     if (!is_sent) AddPut(std::move(key), group);
@@ -121,11 +130,11 @@ absl::Status DatabaseCopy::StoreAlone(RedisReader::Key key) {
   if (reason != base::kReasonBatchSize && !(absl::IsResourceExhausted(status) && reason.empty()))
     return status;
   sent_.clear();
-  return LeaveOut(name, "too large");
+  return LeaveOut(sent, "too large");
 }
 
 void DatabaseCopy::AddPut(RedisReader::Key key, v1::PipelineRequest& group) {
-  sent_.emplace_back(key.name, key.name.size() + key.value.size());
+  sent_.emplace_back(key);
   v1::Operation& put = *group.add_operations();
   put.set_kind(v1::OPERATION_KIND_PUT);
   put.set_key(std::move(key.name));
@@ -142,11 +151,12 @@ absl::Status DatabaseCopy::Take(const v1::PipelineResponse& response) {
     return absl::InternalError("the node has sent too many results");
   outcome_.counts.superseded_count += response.superseded_size();
   for (const v1::PipelineResponse::Result& result : response.results()) {
-    const auto& [key, bytes] = sent_.front();
+    const Sent& key = sent_.front();
     if (result.code() == 0) {
       ++outcome_.counts.put_count;
-      outcome_.counts.sent_bytes += bytes;
-      SLIP_RETURN_IF_ERROR(Note(SessionSorter::Side::kWanted, key));
+      outcome_.counts.sent_bytes += key.bytes;
+      if (key.is_hyper_log_log) outcome_.hyper_log_logs.Add(key.name.substr(prefix_.size()));
+      SLIP_RETURN_IF_ERROR(Note(SessionSorter::Side::kWanted, key.name));
     } else if (result.reason() == base::kReasonValueSize ||
                result.reason() == base::kReasonKeySize) {
       SLIP_RETURN_IF_ERROR(LeaveOut(key, "too large"));
@@ -160,10 +170,11 @@ absl::Status DatabaseCopy::Take(const v1::PipelineResponse& response) {
   return absl::OkStatus();
 }
 
-absl::Status DatabaseCopy::LeaveOut(const std::string& key, const std::string& why) {
+absl::Status DatabaseCopy::LeaveOut(const Sent& key, const std::string& why) {
   ++outcome_.counts.left_out_count;
-  outcome_.left_out[why].Add(key.substr(prefix_.size()));
-  return Note(SessionSorter::Side::kUnwanted, key);
+  outcome_.left_out[why].Add(key.name.substr(prefix_.size()));
+  if (key.is_set) outcome_.left_out_sets.Add(key.name.substr(prefix_.size()));
+  return Note(SessionSorter::Side::kUnwanted, key.name);
 }
 
 absl::Status DatabaseCopy::Note(SessionSorter::Side side, const std::string& key) {

@@ -35,6 +35,8 @@ struct CopyOutcome {
   ImportCounts counts;
   uint64_t key_count_total = 0;
   std::map<std::string, NamedCount> left_out;  // By why.
+  NamedCount left_out_sets;                    // Among those. Caches keep their tags in sets.
+  NamedCount hyper_log_logs;  // They were stored, but the port has no commands for them.
 };
 
 // Its methods are called in their order. Not thread-safe.
@@ -52,6 +54,15 @@ class DatabaseCopy {
   absl::StatusOr<NamedCount> Settle();
 
  private:
+  struct Sent {
+    explicit Sent(const RedisReader::Key& key);
+
+    std::string name;
+    size_t bytes;
+    bool is_set;
+    bool is_hyper_log_log;
+  };
+
   // Returns the next key that the node may take, with its prefix.
   absl::StatusOr<std::optional<RedisReader::Key>> NextToStore(RedisReader& reader);
   // A node ends a call whose group is too large for it, so a large value has a call of its own.
@@ -59,7 +70,7 @@ class DatabaseCopy {
   void AddPut(RedisReader::Key key, v1::PipelineRequest& group);
   absl::Status Send(absl::FunctionRef<bool(v1::PipelineRequest&)> fill);
   absl::Status Take(const v1::PipelineResponse& response);
-  absl::Status LeaveOut(const std::string& key, const std::string& why);
+  absl::Status LeaveOut(const Sent& key, const std::string& why);
   absl::Status Note(SessionSorter::Side side, const std::string& key);
 
   const std::string prefix_;
@@ -69,7 +80,7 @@ class DatabaseCopy {
   SessionSorter keys_;  // Those that were stored are wanted, and those left out unwanted.
   bool was_empty_ = true;
   bool may_have_sessions_ = false;
-  std::deque<std::pair<std::string, size_t>> sent_;  // Keys and bytes, until they are answered.
+  std::deque<Sent> sent_;  // Until they are answered.
 };
 
 }  // namespace slipstream::cli

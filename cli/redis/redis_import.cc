@@ -149,6 +149,17 @@ class RedisImport {
       Differ(absl::StrCat("left out ", FormatCount(keys.count, "key", "keys"), " ", Escape(why),
                           ", such as ", Quote(keys.first)));
     }
+    if (const NamedCount& sets = outcome_.left_out_sets; sets.count > 0) {
+      Say(absl::StrCat("warning: ", FormatCount(sets.count, "set is", "sets are"),
+                       " missing, such as ", Quote(sets.first),
+                       "; if that is a tag of a cache, its entries outlive their invalidation, so "
+                       "flush that cache"));
+    }
+    if (const NamedCount& logs = outcome_.hyper_log_logs; logs.count > 0) {
+      Say(absl::StrCat("warning: stored ", FormatCount(logs.count, "HyperLogLog", "HyperLogLogs"),
+                       ", such as ", Quote(logs.first),
+                       ", but the node has neither PFADD nor PFCOUNT"));
+    }
     if (counts.superseded_count > 0) {
       Differ(absl::StrCat(FormatCount(counts.superseded_count, "key was", "keys were"),
                           " superseded by a greater version"));

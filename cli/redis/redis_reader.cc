@@ -53,6 +53,8 @@ absl::StatusOr<std::optional<RedisReader::Key>> RedisReader::Next() {
     if (given_count_ == read_count_) SLIP_RETURN_IF_ERROR(ReadSome());
     Entry entry = std::move(page_[given_count_++]);
     Key& key = entry.key;
+    key.is_set = entry.type != nullptr && (entry.type->type == node::redis::Type::kSet ||
+                                           entry.type->type == node::redis::Type::kSortedSet);
     switch (entry.status.code()) {
       case absl::StatusCode::kNotFound:
         if (key.expires_at_ms == 0 || key.expires_at_ms > absl::ToUnixMillis(absl::Now()) + 1)

@@ -28,6 +28,7 @@ class RedisReader {
     std::string name;
     int64_t expires_at_ms = 0;  // By this machine's clock; 0: never.
     std::string value = {};
+    bool is_set = false;            // Sorted or not.
     std::string why_left_out = {};  // Words that can follow "3 keys "; empty if it was read.
   };
 

@@ -457,6 +457,7 @@ std::string StatusTable(const v1::StatusResponse& status, Detail detail) {
   table.AddRow({"node", Escape(status.node_name())});
   table.AddRow({"endpoint", Escape(status.endpoint())});
   if (status.has_redis()) table.AddRow({"redis", DescribeRedis(status.redis())});
+  if (!status.redis().group().empty()) table.AddRow({"group", DescribeRedisGroup(status.redis())});
   const absl::Duration uptime = absl::Milliseconds(static_cast<int64_t>(status.uptime_ms()));
   table.AddRow({"up", DescribeDuration(uptime)});
   table.AddRow({"version", Escape(status.program_version())});

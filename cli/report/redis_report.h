@@ -10,6 +10,7 @@
 namespace slipstream::cli {
 
 std::string DescribeRedis(const v1::RedisStatus& redis);
+std::string DescribeRedisGroup(const v1::RedisStatus& redis);
 std::string DescribeRedisNotice(const v1::RedisNotice& notice);
 Json RedisJson(const v1::RedisStatus& redis);
 

@@ -14,4 +14,3 @@ for node in n1 n2 n3; do
 done
 issue 10001 client operator --role=admin
 issue 65534 client prometheus --role=reader
-install --mode=644 /authority/ca.crt /tls/redis

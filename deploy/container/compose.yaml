@@ -22,6 +22,7 @@ x-node: &node
     - --tls-dir=/tls
     - --redis-listen=0.0.0.0:6379
     - --redis-keys=*=local
+    - --redis-group=slipstream
   healthcheck:
     test: [CMD, slipctl, members, --tls-dir=/tls]
     interval: 10s
@@ -44,17 +45,15 @@ services:
     hostname: n3
     volumes: ["n3-data:/var/lib/slipstream", "n3-tls:/tls:ro"]
 
-  # Leads all Redis clients to one node.
+  # Leads all Redis clients to the active node.
   redis:
-    <<: *after-certificates
     image: haproxy:2.6
     command: [haproxy, -f, /haproxy.cfg]
-    working_dir: /tls
-    environment: {NODE1: n1, NODE2: n2, FOLLOW_DNS: "true", BIND: 0.0.0.0}
+    environment: {NODE1: n1, NODE2: n2, NODE3: n3, FOLLOW_DNS: "true", BIND: 0.0.0.0}
     read_only: true
     cap_drop: [ALL]
     restart: unless-stopped
-    volumes: ["../../examples/redis/haproxy.cfg:/haproxy.cfg:ro", "redis-tls:/tls:ro"]
+    volumes: ["../../examples/redis/haproxy.cfg:/haproxy.cfg:ro"]
 
   certificates:
     <<: *confined
@@ -71,7 +70,6 @@ services:
       - n3-tls:/tls/n3
       - operator-tls:/tls/operator
       - prometheus-tls:/tls/prometheus
-      - redis-tls:/tls/redis
 
   # docker compose run --rm slipctl status
   slipctl:
@@ -116,4 +114,3 @@ volumes:
   n3-tls:
   operator-tls:
   prometheus-tls:
-  redis-tls:

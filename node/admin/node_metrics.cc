@@ -440,6 +440,9 @@ void AddRedisMetrics(const Serving& serving, MetricsText& text) {
   text.AddCounter("slipstream_redis_handovers_total",
                   "Updates that built on what another node had written a moment before.",
                   counts.other_writer_count.load());
+  const redis::Group* const group = serving.redis == nullptr ? nullptr : serving.redis->group();
+  text.AddGauge("slipstream_redis_active", "Whether this is the active node of a Redis group.",
+                group != nullptr && group->is_active() ? 1 : 0);
   text.AddGauge("slipstream_redis_problems",
                 "Faults in the users file or the rules of the Redis port.",
                 RedisProblems(serving).size());

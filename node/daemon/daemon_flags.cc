@@ -131,6 +131,18 @@ void AddRedisFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option("--redis-users", texts.redis_users,
                  "File with the passwords of Redis clients, from slipctl user add.\nDefault: none")
       ->type_name("FILE");
+  app.add_option("--redis-group", texts.redis_group,
+                 "The nodes with this name choose one of them to serve their Redis clients, and\n"
+                 "give it as the master of that name, as a Sentinel does.\nDefault: none")
+      ->type_name("NAME");
+  app.add_option("--redis-announce", texts.redis_announce,
+                 "Where the Redis clients of a group reach this node.\n"
+                 "Default: its host in --peers, and the port of --redis-listen")
+      ->type_name("HOST[:PORT]");
+  app.add_option("--redis-down-after", texts.redis_down_after,
+                 "After so long without news of the active node, a standby takes over.\n"
+                 "Default: 3s")
+      ->type_name("DURATION");
   app.add_option("--redis-threads", texts.redis_threads,
                  "How many threads serve the connections of Redis clients.\n"
                  "Default: half of the cores that the process may use, from 1 to 8")
@@ -235,7 +247,7 @@ void AddLimitFlags(CLI::App& app, FlagTexts& texts) {
       ->type_name("COUNT");
   app.add_option("--call-bytes-max", texts.call_bytes_max,
                  "Their requests and answers, of at least 16MiB. SIGHUP reloads it.\n"
-                 "Default: 512MiB")
+                 "Default: 512MiB, or an eighth of the machine's or container's memory if less")
       ->type_name("SIZE");
   app.add_option("--transactions-max", texts.transactions_max,
                  "Open transactions. SIGHUP reloads it.\nDefault: 1024")

@@ -22,6 +22,7 @@
 #include "base/status_macros.h"
 #include "gossip/marks/level.h"
 #include "node/daemon/machine_limits.h"
+#include "node/daemon/memory_budget.h"
 #include "node/peer/own_address.h"
 #include "node/replica/replica_types.h"
 #include "node/sockets/endpoint.h"
@@ -54,6 +55,9 @@ constexpr absl::Duration kClientSilenceMin = absl::Seconds(1);
 constexpr absl::Duration kClientSilenceMax = absl::Hours(24);
 constexpr size_t kDefaultRedisLoopsMax = 8;
 constexpr size_t kRedisLoopsMax = 64;
+constexpr size_t kRedisGroupBytesMax = 64;
+constexpr absl::Duration kDownAfterMin = absl::Seconds(1);
+constexpr absl::Duration kDownAfterMax = absl::Minutes(1);
 
 // Returns the limit's share of the memory that there is, and the cache's of the limit: a quarter,
 // in a number that people can read.
@@ -186,9 +190,8 @@ absl::StatusOr<std::string> NodeName(const std::string& text, const Endpoint& li
 
 absl::StatusOr<uint64_t> MemoryLimit(const std::string& text) {
   if (text.empty()) {
-    const uint64_t available_bytes = MemoryForThisProcess();
-    if (available_bytes == 0) return 0;
-    return std::max(MemoryShare(available_bytes), kMemoryLimitBytesMin);
+    const uint64_t bytes = ShareOutMemory(MemoryForThisProcess()).data_bytes;
+    return bytes == 0 ? 0 : std::max(bytes, kMemoryLimitBytesMin);
   }
   SLIP_ASSIGN_OR_RETURN(const uint64_t bytes,
                         SizeOf("--memory-limit", text, {0, kMemoryLimitBytesMax}));
@@ -258,8 +261,14 @@ absl::Status SetLimits(const FlagTexts& texts, ServerOptions& server) {
                         DurationOf("--handshake-time-max", texts.handshake_time_max,
                                    {kHandshakeTimeMin, kHandshakeTimeMax}));
   SLIP_ASSIGN_OR_RETURN(server.calls.calls_max, CountOf("--calls-max", texts.calls_max));
-  SLIP_ASSIGN_OR_RETURN(server.calls.bytes_max, SizeOf("--call-bytes-max", texts.call_bytes_max,
-                                                       {kCallBytesMin, kMemoryLimitBytesMax}));
+  const MemoryBudget budget = ShareOutMemory(MemoryForThisProcess());
+  server.watch_bytes_max = budget.watch_bytes;
+  server.grpc_bytes_max = budget.grpc_bytes;
+  SLIP_ASSIGN_OR_RETURN(server.calls.bytes_max,
+                        texts.call_bytes_max.empty()
+                            ? budget.call_bytes
+                            : SizeOf("--call-bytes-max", texts.call_bytes_max,
+                                     {kCallBytesMin, kMemoryLimitBytesMax}));
   SLIP_ASSIGN_OR_RETURN(server.transactions.open_max,
                         CountOf("--transactions-max", texts.transactions_max));
   SLIP_ASSIGN_OR_RETURN(server.transactions.idle_timeout,
@@ -397,6 +406,28 @@ absl::Status SetRedisPlainListen(const FlagTexts& texts, redis::PortOptions& opt
   return absl::OkStatus();
 }
 
+absl::Status SetRedisGroup(const FlagTexts& texts, redis::PortOptions& options) {
+  const std::string& name = options.group = texts.redis_group;
+  if (name.empty() && !(texts.redis_announce.empty() && texts.redis_down_after.empty()))
+    return Invalid("--redis-group", "is needed by --redis-announce and --redis-down-after");
+  // A Sentinel's messages have it between blanks.
+  if (name.size() > kRedisGroupBytesMax || !std::ranges::all_of(name, absl::ascii_isgraph)) {
+    return Invalid("--redis-group", absl::StrCat("must be up to ", kRedisGroupBytesMax,
+                                                 " characters of ASCII, without blanks"));
+  }
+  if (!texts.redis_down_after.empty()) {
+    SLIP_ASSIGN_OR_RETURN(
+        options.down_after,
+        DurationOf("--redis-down-after", texts.redis_down_after, {kDownAfterMin, kDownAfterMax}));
+  }
+  if (texts.redis_announce.empty()) return absl::OkStatus();
+  absl::StatusOr<Endpoint> announce = ParseEndpoint(texts.redis_announce);
+  if (const auto host = ParseEndpoint(texts.redis_announce + ":0"); host.ok()) announce = host;
+  if (!announce.ok()) return Invalid("--redis-announce", announce.status().message());
+  options.announce = *announce;
+  return absl::OkStatus();
+}
+
 absl::StatusOr<size_t> RedisLoopCount(const std::string& text) {
   // The other half is for the log, the peers and the tree.
   if (text.empty()) return std::clamp<size_t>(CoresForThisProcess() / 2, 1, kDefaultRedisLoopsMax);
@@ -409,7 +440,9 @@ absl::Status SetRedis(const FlagTexts& texts, ServerOptions& server) {
   if (texts.redis_listen.empty()) {
     const bool has_other_flag = texts.redis_scripts || !texts.redis_keys.empty() ||
                                 !texts.redis_databases.empty() || !texts.redis_users.empty() ||
-                                !texts.redis_plain_listen.empty() || !texts.redis_threads.empty();
+                                !texts.redis_plain_listen.empty() || !texts.redis_threads.empty() ||
+                                !texts.redis_group.empty() || !texts.redis_announce.empty() ||
+                                !texts.redis_down_after.empty();
     return has_other_flag ? Invalid("--redis-listen", "is needed by the other settings for Redis")
                           : absl::OkStatus();
   }
@@ -425,6 +458,7 @@ absl::Status SetRedis(const FlagTexts& texts, ServerOptions& server) {
   server.redis = redis::PortOptions{*listen, rules, texts.redis_users, texts.redis_scripts};
   SLIP_ASSIGN_OR_RETURN(server.redis->loop_count, RedisLoopCount(texts.redis_threads));
   server.replica.redis_rules_crc = base::Crc32c(rules.text());
+  SLIP_RETURN_IF_ERROR(SetRedisGroup(texts, *server.redis));
   return SetRedisPlainListen(texts, *server.redis);
 }
 
@@ -485,6 +519,7 @@ absl::StatusOr<DaemonOptions> InterpretFlags(FlagTexts& texts) {
   const ReplicaOptions& replica = options.server.replica;
   texts.node_name = replica.name;
   texts.memory_limit = base::FormatSize(replica.storage.memory_limit_bytes);
+  texts.call_bytes_max = base::FormatSize(options.server.calls.bytes_max);
   texts.value_cache = base::FormatSize(replica.storage.value_cache_bytes);
   return options;
 }

@@ -60,6 +60,9 @@ struct FlagTexts {
   std::string redis_databases;
   std::string redis_users;
   std::string redis_threads;
+  std::string redis_group;
+  std::string redis_announce;
+  std::string redis_down_after;
   std::string non_voter_absence_max = "off";
   std::string node_name;
   std::string cluster_name;
@@ -84,7 +87,7 @@ struct FlagTexts {
   std::string message_bytes_max = "9MiB";
   std::string handshake_time_max = "20s";
   std::string calls_max = "4096";
-  std::string call_bytes_max = "512MiB";
+  std::string call_bytes_max;  // Empty: a share of what there is.
   std::string transactions_max = "1024";
   std::string transaction_silence_max = "30s";
   std::string reader_silence_max = "1h";

@@ -20,6 +20,13 @@ std::vector<StateEvent> RedisWatch::Look(const Serving& serving, absl::Duration 
   if (serving.redis == nullptr) return events;
   if (serving.redis->RefreshUsers())
     events.push_back({LogLevel::kInfo, "redis_users_read", "reloaded --redis-users", ""});
+  if (const redis::Group* const group = serving.redis->group();
+      group != nullptr && std::exchange(is_active_, group->is_active()) != is_active_) {
+    events.push_back({LogLevel::kInfo, is_active_ ? "redis_active" : "redis_standby",
+                      absl::StrCat(is_active_ ? "is the active node" : "is a standby",
+                                   " of the Redis group ", group->name()),
+                      ""});
+  }
   const std::vector<std::string> known = std::exchange(problems_, RedisProblems(serving));
   for (const std::string& problem : problems_) {
     if (std::find(known.begin(), known.end(), problem) == known.end())

@@ -29,6 +29,7 @@ class RedisWatch {
 
   std::map<std::string, Logged> notices_;  // By their texts.
   std::vector<std::string> problems_;
+  bool is_active_ = false;
 };
 
 }  // namespace slipstream::node

@@ -17,6 +17,7 @@
 #include "base/digest.h"
 #include "base/key_id.h"
 #include "base/version.h"
+#include "gossip/groups/group_standing.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/marks.h"
 #include "gossip/marks/token.h"
@@ -86,9 +87,12 @@ struct AskStandingRequest {
   bool has_news = false;    // The caller's own heartbeat has changed.
   base::Version missed;     // The caller will not push some of its writes up to this one.
   bool wants_sync = false;  // The answer must wait for a sync, whatever the policy.
+  // As GroupNews::List. If it is not empty, the response has the same of its node.
+  std::vector<gossip::GroupStanding> groups = {};
 };
 struct AskStandingResponse {
   gossip::Heartbeat heartbeat;
+  std::vector<gossip::GroupStanding> groups = {};
 };
 
 // The caller also covers what `known` implies.

@@ -316,9 +316,13 @@ absl::StatusOr<gossip::NodeId> PeerClient::AdmittedAt(absl::string_view endpoint
 }
 
 void PeerClient::Dial(PeerCall call, Reply reply) {
-  const absl::StatusOr<std::shared_ptr<PeerConnection>> connection =
+  absl::StatusOr<std::shared_ptr<PeerConnection>> connection =
       ConnectionTo(call.endpoint, LaneOf(call));
   if (!connection.ok()) return reply(NotSent(call, connection.status()), WireBytes());
+  if (call.dials_anew) {
+    connection = std::make_shared<PeerConnection>(call.endpoint, (*connection)->security);
+    reply = Adopting(call.endpoint, *connection, std::move(reply));
+  }
   const auto is_connected = [&connection] {
     return (*connection)->channel->GetState(/*try_to_connect=*/true) == GRPC_CHANNEL_READY;
   };
@@ -339,6 +343,20 @@ void PeerClient::Dial(PeerCall call, Reply reply) {
         }
       },
       call.request);
+}
+
+PeerTransport::Reply PeerClient::Adopting(std::string endpoint,
+                                          std::shared_ptr<PeerConnection> connection, Reply reply) {
+  return [this, endpoint = std::move(endpoint), connection = std::move(connection),
+          reply = std::move(reply)](absl::StatusOr<PeerResponse> response,
+                                    const WireBytes& bytes) mutable {
+    if (response.ok()) {
+      absl::MutexLock lock(&mutex_);
+      if (const auto found = peers_.find(endpoint); found != peers_.end())
+        found->second.main.connection.swap(connection);
+    }
+    reply(std::move(response), bytes);
+  };
 }
 
 PeerTransport::Reply PeerClient::Timed(PeerCall& call, Reply reply) {

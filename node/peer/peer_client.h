@@ -89,6 +89,9 @@ class PeerClient final : public PeerTransport {
   absl::StatusOr<gossip::NodeId> AdmittedAt(absl::string_view endpoint) ABSL_LOCKS_EXCLUDED(mutex_);
   // Makes a call over this node's own connection.
   void Dial(PeerCall call, Reply reply) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Returns `reply`, which also makes `connection` that of `endpoint` if the call was answered.
+  Reply Adopting(std::string endpoint, std::shared_ptr<PeerConnection> connection, Reply reply)
+      ABSL_LOCKS_EXCLUDED(mutex_);
   // Gives a bulk call or an exchange of roots the time that its link needs. Returns `reply`, which
   // also tells the peer's LinkSpeed how the call has ended.
   Reply Timed(PeerCall& call, Reply reply) ABSL_LOCKS_EXCLUDED(mutex_);

@@ -28,7 +28,7 @@ class Absence {
  public:
   // To be called at least once a second. Returns whether the node is behind.
   bool Look(const Service& service, absl::Duration now) ABSL_LOCKS_EXCLUDED(mutex_);
-  // The node serves clients. So if it is cut off, it is the active one of its site.
+  // The node takes writes of clients. So if it is cut off, it is the active one of its site.
   void NoteServing() ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
@@ -39,7 +39,7 @@ class Absence {
   absl::Duration looked_at_ ABSL_GUARDED_BY(mutex_) = absl::InfiniteDuration();
   // How long it has been without a standby, not counting while it was frozen.
   absl::Duration without_standby_ ABSL_GUARDED_BY(mutex_) = absl::InfiniteDuration();
-  // Since when it reaches no member, and whether it has had clients meanwhile.
+  // Since when it reaches no member, and whether it has taken writes meanwhile.
   absl::optional<absl::Duration> alone_since_ ABSL_GUARDED_BY(mutex_);
   bool has_served_alone_ ABSL_GUARDED_BY(mutex_) = false;
   std::shared_ptr<Missed> missed_ ABSL_GUARDED_BY(mutex_);  // Its calls may outlive this object.

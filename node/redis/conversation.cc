@@ -2,10 +2,12 @@
 
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "node/redis/commands/errors.h"
+#include "node/redis/commands/sentinel.h"
 #include "node/redis/in_parts.h"
 
 namespace slipstream::node::redis {
@@ -20,6 +22,24 @@ constexpr size_t kKeptWordsMax = 256;
 // How far ahead a question to other members looks.
 constexpr size_t kLaterRequestsMax = 800;
 constexpr size_t kLaterRecordsMax = 4 * kLaterRequestsMax;
+
+// Whether a command is to wait while the active node changes. Those that ask who it is wait too, so
+// that they get the new one.
+bool WaitsForHandover(Words words) {
+  const CommandSpec* const spec = words.empty() ? nullptr : FindCommand(words).value_or(nullptr);
+  if (spec == nullptr) return false;
+  if (spec->name == "role" || spec->name == "sentinel") return true;
+  return spec->key_words != KeyWords::kNone ||
+         (spec->route != Route::kUpdate && spec->route != Route::kLogin &&
+          spec->route != Route::kClient);
+}
+
+// Serial keys have one order at every node.
+bool NeedsActiveNode(const CommandSpec& spec, const Plan& plan, const KeyRules& rules) {
+  if (plan.keys.empty()) return spec.route == Route::kWalk || spec.key_words != KeyWords::kNone;
+  return absl::c_any_of(
+      plan.keys, [&rules](const std::string& key) { return rules.ModeOf(key) != Mode::kSerial; });
+}
 
 }  // namespace
 
@@ -85,8 +105,10 @@ void Conversation::Continue() {
     const absl::optional<Words> words = Peek(0);
     needs_input_ = !words.has_value();
     if (needs_input_ || turn_->is_full()) break;
-    const bool is_plain = turn_->admission().ok() && client_.user.has_value() &&
-                          !transaction_.is_open() &&
+    is_held_ = turn_->door() == gossip::Door::kHolding && WaitsForHandover(*words);
+    if (is_held_) break;
+    const bool is_plain = turn_->admission().ok() && turn_->door() == gossip::Door::kOpen &&
+                          client_.user.has_value() && !transaction_.is_open() &&
                           group_.emplace(turn_.get(), &client_).Add(*words);
     if (!(is_plain ? RunGroup() : RunCommand())) return;
   }
@@ -108,9 +130,11 @@ void Conversation::Resume() {
 }
 
 void Conversation::EndTurn() {
+  turn_->Acknowledge();
   // A load balancer can help only a client that connects again.
   if (turn_->needs_other_node()) client_.has_quit = true;
   group_.reset();
+  row_.reset();
   if (const absl::Duration age = turn_->age(); age > Host::kStallMin) {
     held_up_ = age;
     held_up_at_ = parts_.shared.Now();
@@ -128,6 +152,7 @@ void Conversation::EndTurn() {
 }
 
 bool Conversation::RunGroup() {
+  needs_active_node_ = true;
   size_t count = 1;
   while (group_->Add(Peek(count).value_or(Words()))) ++count;
   if (group_->RunAtOnce()) {
@@ -153,7 +178,9 @@ void Conversation::ReadAhead() {
 
 bool Conversation::RunCommand() {
   if (may_have_sessions_ && client_.user.has_value()) ReadAhead();
+  const size_t row_count = CountRow();
   const Words words = RequestAt(next_index_++);
+  if (AnswerCheck(words)) return true;
   const absl::StatusOr<const CommandSpec*> spec =
       words.empty()
           ? Refusal(absl::StrCat("ERR a request has at most ", RequestLimits().bytes_max, " bytes"))
@@ -166,24 +193,76 @@ bool Conversation::RunCommand() {
   }
   queued_count_ = (*spec)->route == Route::kExec ? transaction_.queued_count() : 0;
   const Reply reply(&replies_, client_.protocol);
-  const absl::optional<absl::Status> status =
-      Dispatch(request_.emplace(Request{**spec, words, reply, client_, *turn_}));
+  asked_count_ = 0;
+  Request& request = request_.emplace(Request{**spec, words, reply, client_, *turn_});
+  if (const absl::optional<bool> has_ended = RunRow(request, row_count)) return *has_ended;
+  const absl::optional<absl::Status> status = Dispatch(request);
   if (status.has_value()) EndCommand(*status);
   return status.has_value();
 }
 
-std::vector<std::string> Conversation::LaterSessionKeys() const {
+size_t Conversation::CountRow() {
+  if (lone_count_ > 0) {
+    --lone_count_;
+    return 1;
+  }
+  const Words first = RequestAt(next_index_);
+  if (first.size() < 3 || transaction_.is_open() || !client_.user.has_value()) return 1;
+  const CommandSpec* const spec = FindCommand(first).value_or(nullptr);
+  if (spec == nullptr || !Row::BeginsWith(*spec)) return 1;
+  const absl::string_view name = first[1];
+  size_t count = 1;
+  while (count < Row::kCommandsMax && Row::GoesOnWith(name, Peek(count).value_or(Words()))) ++count;
+  return count;
+}
+
+absl::optional<bool> Conversation::RunRow(const Request& request, size_t count) {
+  if (count == 1) return absl::nullopt;
+  // The others need the same right to the same key.
+  Plan plan;
+  if (!Admit(request, plan).ok() || parts_.shared.rules->ModeOf(plan.keys[0]) != Mode::kLocal) {
+    lone_count_ = count - 1;
+    return absl::nullopt;
+  }
+  std::vector<Words> commands(count);
+  for (size_t index = 0; index < count; ++index)
+    commands[index] = RequestAt(next_index_ - 1 + index);
+  const absl::optional<absl::Status> outcome =
+      row_.emplace(&request, std::move(plan), std::move(commands))
+          .Run([this](const absl::Status& later) {
+            EndRow(later);
+            Resume();
+          });
+  if (outcome.has_value()) EndRow(*outcome);
+  return outcome.has_value();
+}
+
+void Conversation::EndRow(const absl::Status& outcome) {
+  --next_index_;
+  if (row_->Answer(outcome, replies_)) {
+    next_index_ += row_->size();
+    return;
+  }
+  lone_count_ = row_->size();
+  turn_->memory().EndCommand(0);
+}
+
+std::vector<std::string> Conversation::LaterSessionKeys() {
   std::vector<std::string> records;
   for (size_t index = next_index_ - 1; index < word_ends_.size(); ++index) {
     const Words words = RequestAt(index);
     const CommandSpec* const spec = words.empty() ? nullptr : FindCommand(words).value_or(nullptr);
     if (spec == nullptr) continue;
-    for (const absl::string_view name : KeyNamesOf(*spec, words)) {
+    const auto names = KeyNamesOf(*spec, words);
+    const bool is_running = index < next_index_;
+    for (const absl::string_view name :
+         absl::MakeSpan(names).subspan(is_running ? asked_count_ : 0)) {
+      asked_count_ += is_running ? 1 : 0;
       const std::string key = absl::StrCat(request_->prefix(), name);
       const bool is_sound =
           key.size() + kKeepAlivePrefix.size() <= parts_.shared.service->limits().key_bytes_max;
       // The running command may have asked about its first parts already.
-      const bool is_done = index < next_index_ && context_.questions.contains(key);
+      const bool is_done = is_running && context_.questions.contains(key);
       if (!is_sound || is_done || parts_.shared.rules->ModeOf(key) != Mode::kSession) continue;
       for (std::string& each : Session::RecordKeysOf(key)) records.push_back(std::move(each));
       if (records.size() >= kLaterRecordsMax) return records;
@@ -202,7 +281,20 @@ absl::Status Conversation::RefuseToQueue(absl::string_view command, const absl::
   return absl::OkStatus();
 }
 
-absl::Status Conversation::Admit(const Request& request, Plan& plan) const {
+bool Conversation::AnswerCheck(Words words) {
+  if (words.size() != 2 || !absl::EqualsIgnoreCase(words[0], "info") ||
+      !absl::EqualsIgnoreCase(words[1], "replication") || transaction_.is_open())
+    return false;
+  const bool is_away = NeedsOtherNode(turn_->admission());
+  if (is_away && client_.user.has_value()) return false;
+  std::string lines = is_away ? "role:slave\r\n" : ReplicationLines(parts_.shared);
+  if (!client_.user.has_value()) lines.resize(lines.find('\n') + 1);
+  Reply(&replies_, client_.protocol).Verbatim("# Replication\r\n" + lines);
+  turn_->EndReply("", absl::OkStatus());
+  return true;
+}
+
+absl::Status Conversation::Admit(const Request& request, Plan& plan) {
   const Route route = request.spec.route;
   if (route == Route::kLogin) return absl::OkStatus();
   if (!client_.user.has_value()) return why_stranger_;
@@ -210,7 +302,17 @@ absl::Status Conversation::Admit(const Request& request, Plan& plan) const {
   const bool is_of_client = route == Route::kClient || route == Route::kMulti ||
                             route == Route::kDiscard || request.spec.name == "unwatch";
   if (!is_of_client) SLIP_RETURN_IF_ERROR(turn_->admission());
-  return request.AddToPlan(request.spec, request.words, plan);
+  SLIP_RETURN_IF_ERROR(request.AddToPlan(request.spec, request.words, plan));
+  if (parts_.shared.group == nullptr) return absl::OkStatus();
+  const bool needs_active = route == Route::kExec
+                                ? transaction_.needs_active_node()
+                                : NeedsActiveNode(request.spec, plan, *parts_.shared.rules);
+  if (turn_->door() != gossip::Door::kOpen)
+    return needs_active ? StandbyError(*parts_.shared.group) : absl::OkStatus();
+  needs_active_node_ |= needs_active || request.spec.name == "role";
+  if (needs_active && (transaction_.is_open() || route == Route::kWatch))
+    transaction_.NoteNeedsActiveNode();
+  return absl::OkStatus();
 }
 
 absl::optional<absl::Status> Conversation::Dispatch(Request& request) {

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -16,9 +17,12 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "node/redis/commands/rights.h"
+#include "node/redis/commands/subscriptions.h"
 #include "node/redis/format/request_reader.h"
+#include "node/redis/group/sentinel_events.h"
 #include "node/redis/plain_calls.h"
 #include "node/redis/request.h"
+#include "node/redis/row.h"
 #include "node/redis/transaction.h"
 #include "node/redis/walk.h"
 
@@ -44,6 +48,15 @@ class Conversation {
 
   // Whether the connection is to be closed behind the replies.
   bool is_over() const { return client_.has_quit; }
+  // Returns whether the last turn has stopped at a command that is to wait until the group has
+  // settled. The next call returns false.
+  bool TakeHeld() { return std::exchange(is_held_, false); }
+  // Whether the client has used the node as the active one, and is no subscriber.
+  bool needs_active_node() const { return needs_active_node_ && !HasSubscribed(client_); }
+  // As the function of that name, for this client.
+  std::string MessagesOf(const SentinelEvent& event) const {
+    return redis::MessagesOf(event, client_);
+  }
   // Looks again who the client is, and returns whether it is known.
   bool Authenticate();
   size_t memory_bytes() const { return reader_.memory_bytes() + transaction_.memory_bytes(); }
@@ -61,12 +74,19 @@ class Conversation {
   // These return whether the commands have ended. If not, Resume follows.
   bool RunGroup();
   bool RunCommand();
+  // Returns how many commands, from the next one on, make a row.
+  size_t CountRow();
+  // `request` is the first of them. Returns nothing, and does nothing, if they are to run alone.
+  absl::optional<bool> RunRow(const Request& request, size_t count);
+  void EndRow(const absl::Status& outcome);
 
   // Returns the records of the sessions that the running command and the next ones name.
-  std::vector<std::string> LaterSessionKeys() const;
+  std::vector<std::string> LaterSessionKeys();
   // Answers a command that cannot be queued, and returns the error that the client is to see now.
   absl::Status RefuseToQueue(absl::string_view command, const absl::Status& error);
-  absl::Status Admit(const Request& request, Plan& plan) const;
+  // Answers a balancer's check at once, and returns whether `words` are one.
+  bool AnswerCheck(Words words);
+  absl::Status Admit(const Request& request, Plan& plan);
   // Returns nothing if the command goes on.
   absl::optional<absl::Status> Dispatch(Request& request);
   absl::optional<absl::Status> DispatchUpdate(Request& request, Plan plan);
@@ -84,6 +104,8 @@ class Conversation {
   absl::Time authenticated_at_;
   Transaction transaction_;
   ScanPlace scan_place_;
+  bool is_held_ = false;
+  bool needs_active_node_ = false;
 
   RequestReader reader_;
   absl::Status read_error_;
@@ -100,7 +122,10 @@ class Conversation {
   absl::Duration held_up_;
   absl::Time held_up_at_ = absl::InfinitePast();
   absl::optional<PlainGroup> group_;
+  absl::optional<Row> row_;
+  size_t lone_count_ = 0;  // So many of the next commands were in a row that has failed.
   absl::optional<Request> request_;
+  size_t asked_count_ = 0;   // Of the keys of that request, from the front, that were asked about.
   size_t queued_count_ = 0;  // Of that request, if it is an EXEC.
 };
 

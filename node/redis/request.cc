@@ -38,9 +38,18 @@ AccessLog::Entry Request::LogEntry() const {
 
 void Request::Attempt(const CommandSpec& command, Words its_words, Update& update,
                       Reply& its_reply) const {
+  Keyspace keys(&update, &shared(), prefix());
+  Attempt(command, its_words, keys, its_reply);
+  keys.WriteDrafts();
+}
+
+void Request::Attempt(const CommandSpec& command, Words its_words, Keyspace& keys,
+                      Reply& its_reply) const {
+  Update& update = keys.update();
   if (command.key_words != KeyWords::kFirst && command.route != Route::kEachKey)
     update.RequireSnapshot();
-  Keyspace keys(&update, &shared(), prefix());
+  const size_t earlier_hit_count = keys.hit_count();
+  const size_t earlier_miss_count = keys.miss_count();
   const auto announce_key = [this, &update](const std::string& key) {
     turn.AnnounceKey(key, update);
   };
@@ -55,8 +64,8 @@ void Request::Attempt(const CommandSpec& command, Words its_words, Update& updat
   if (!update.counts()) return;
   shared().NoteRefusal(command.name, status);
   if (command.access != Access::kRead) return;
-  shared().counts.hit_count += keys.hit_count();
-  shared().counts.miss_count += keys.miss_count();
+  shared().counts.hit_count += keys.hit_count() - earlier_hit_count;
+  shared().counts.miss_count += keys.miss_count() - earlier_miss_count;
 }
 
 }  // namespace slipstream::node::redis

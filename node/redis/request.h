@@ -20,6 +20,8 @@ struct Request {
   absl::Status CheckKey(absl::string_view key, Access access) const;
   // Runs a command in `update`, and writes its result or its error in place of `its_reply`.
   void Attempt(const CommandSpec& command, Words its_words, Update& update, Reply& its_reply) const;
+  // The same for one of several commands, which share `keys`. The caller writes their drafts.
+  void Attempt(const CommandSpec& command, Words its_words, Keyspace& keys, Reply& its_reply) const;
 
   // Returns what does that with this request's own command.
   auto AsUpdate() {

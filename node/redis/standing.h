@@ -20,11 +20,15 @@ namespace slipstream::node::redis {
 struct Standing {
   // Returns LOADING if the node is to send its clients away. It is asked before each turn.
   absl::Status Check(const Service& service, absl::Time now);
+  // Returns the conditions that decide on that.
+  gossip::Fitness FitnessAt(const Service& service, absl::Time now);
   // Adds whether the node lacks writes that its clients have made elsewhere, and whether another
   // port could serve them. To be called at least once a second.
   void Complete(const Service& service, gossip::Fitness& fitness);
 
   std::function<absl::Duration()> steady_now = absl::ZeroDuration;
+  // Then its group decides where the clients go, and the ports of other members do not count.
+  bool is_in_group = false;
   // Tells why peers refuse the node's certificate. It is empty without TLS.
   std::function<absl::Status(absl::Time)> check_certificate = {};
   Absence absence = {};

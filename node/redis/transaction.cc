@@ -117,19 +117,21 @@ void Transaction::Attempt(Request& request, Update& update) const {
   update.RequireSnapshot();
   request.reply.Clear();
   if (has_failed_to_watch_) return request.reply.NullArray();
-  Keyspace keys(&update, &request.shared(), "");
+  Keyspace whole_keys(&update, &request.shared(), "");
   for (const auto& [key, stamp] : watched_) {
-    if (keys.StampOf(key).HasChangedSince(stamp)) return request.reply.NullArray();
+    if (whole_keys.StampOf(key).HasChangedSince(stamp)) return request.reply.NullArray();
   }
   request.reply.Array(queued_.size());
+  Keyspace keys(&update, &request.shared(), request.prefix());
   for (const Queued& each : queued_) {
     if (request.shared().Now() - update.now() > kExecTimeMax)
       update.Fail(Refusal("ERR the transaction takes too long, and has written nothing"));
     if (update.is_in_vain()) return;
     Reply element = request.reply.Element();
     each.spec->route == Route::kWatch ? element.Ok()
-                                      : request.Attempt(*each.spec, each.views(), update, element);
+                                      : request.Attempt(*each.spec, each.views(), keys, element);
   }
+  keys.WriteDrafts();
 }
 
 }  // namespace slipstream::node::redis

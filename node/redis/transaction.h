@@ -22,6 +22,10 @@ class Transaction {
   bool Takes(const CommandSpec& spec) const;
   size_t memory_bytes() const { return bytes_; }
 
+  // Whether it has a key that a standby does not serve.
+  bool needs_active_node() const { return needs_active_node_; }
+  void NoteNeedsActiveNode() { needs_active_node_ = true; }
+
   absl::Status Open();
   absl::Status Queue(const Request& request);
   // A command could not be queued, so EXEC must run none.
@@ -59,6 +63,7 @@ class Transaction {
   bool is_open_ = false;
   bool is_spoilt_ = false;
   bool has_failed_to_watch_ = false;
+  bool needs_active_node_ = false;
 };
 
 }  // namespace slipstream::node::redis

@@ -50,6 +50,7 @@ Turn::Turn(PortParts* parts, const PostToLoop* post, UpdateContext* context, std
       memory_(parts->gate),
       began_at_(parts->shared.Now()),
       admission_(parts->standing.Check(*parts->shared.service, began_at_)),
+      pass_(parts->shared.group == nullptr ? Group::Pass() : parts->shared.group->Enter()),
       reading_(parts->shared.service, this),
       writing_(parts->shared.service, this),
       serial_(parts->shared.service, this) {
@@ -59,7 +60,9 @@ Turn::Turn(PortParts* parts, const PostToLoop* post, UpdateContext* context, std
 }
 
 Turn::~Turn() {
+  if (pass_.reign != 0) parts_.shared.group->Leave(pass_);
   parts_.last_written.Note(writing_.last_written());
+  if (writing_.last_written().hlc != 0) parts_.standing.absence.NoteServing();
   if (!ended_.empty())
     parts_.shared.counts.turn_durations.Add(absl::AbsDuration(parts_.shared.Now() - began_at_));
 }
@@ -187,8 +190,18 @@ void Turn::EndReply(absl::string_view command, const absl::Status& status, size_
   ended_.push_back({replies_.size(), queued_count, std::exchange(current_, {})});
 }
 
+void Turn::Acknowledge() {
+  const base::Version& last = writing_.last_written();
+  if (pass_.reign == 0 || last.hlc == 0 || !waited_.ok() ||
+      parts_.shared.group->Acknowledge(pass_, last))
+    return;
+  Revoke(absl::UnavailableError("the node has become a standby meanwhile"));
+  needs_other_node_ = true;
+}
+
 // A turn takes no further command after kTurnTimeMax, so its age is about that of its last command.
 bool Turn::is_gone() const {
+  if (pass_.reign != 0 && parts_.shared.group->HasEnded(pass_)) return true;
   return parts_.shared.service->DistrustsHalfClose(std::max(age(), held_up_)) && has_hung_up_();
 }
 

@@ -48,6 +48,8 @@ class Turn final : private Client {
 
   // Why the node takes no commands now, if so. Errors as Standing::Check and CallGate::Enter.
   const absl::Status& admission() const { return admission_; }
+  // What becomes of commands that need the active node of a group.
+  gossip::Door door() const { return pass_.door; }
   TurnMemory& memory() { return memory_; }
 
   // Returns nothing if the update needs Run.
@@ -65,10 +67,14 @@ class Turn final : private Client {
   }
   Consistency& serial() { return serial_; }
   void Note(const UpdateResult& result);
+  // What was noted since the last reply.
+  const UpdateResult& current_result() const { return current_; }
 
   // Ends the reply to one command, which is what was appended since the last call. If `status` is
   // an error, that takes its place. `queued_count` as in Conclude.
   void EndReply(absl::string_view command, const absl::Status& status, size_t queued_count = 0);
+  // To be called last. If the node may no longer acknowledge its writes, errors take their place.
+  void Acknowledge();
   bool is_full() const;
   // Whether a reply says that this node serves nobody, or no longer this client.
   bool needs_other_node() const { return needs_other_node_; }
@@ -143,6 +149,7 @@ class Turn final : private Client {
   const absl::Time began_at_;
   absl::Duration held_up_;
   absl::Status admission_;
+  const Group::Pass pass_;
   absl::optional<Running> running_;
   Spread spread_ = Spread::kNone;
   const Grants grants_;

@@ -45,6 +45,8 @@ struct PeerCall {
   absl::optional<Scope> scope = {};  // As PeerCaller::scope.
   // It moves records for a push or a repair. The transport may give it more time on a slow link.
   bool is_bulk = false;
+  // The peer's connection may be dead. The call makes a new one, which stays if it is answered.
+  bool dials_anew = false;
 };
 
 // Work that may wait for the disk, which the protocol path must not. The owner runs it on another

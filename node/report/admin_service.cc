@@ -15,6 +15,7 @@
 #include "node/report/fetch_call.h"
 #include "node/report/mirror_calls.h"
 #include "node/report/node_report.h"
+#include "node/report/redis_report.h"
 #include "node/report/root_call.h"
 #include "node/rpc/unary_call.h"
 #include "node/service/operation.h"
@@ -152,6 +153,15 @@ class AdminService final : public v1::AdminService::CallbackService {
                                       v1::ListEdgesResponse* response) override {
     return StartSlowCall(serving_, context, Method::kListEdges, 0, [=, this](UnaryCall* call) {
       AnswerListEdges(serving_, *request, call, response);
+    });
+  }
+
+  grpc::ServerUnaryReactor* FailOver(grpc::CallbackServerContext* context,
+                                     const v1::FailOverRequest* request,
+                                     v1::FailOverResponse*) override {
+    return StartCall(serving_, context, Method::kFailOver, 0, [&](UnaryCall* call) {
+      call->LogAction();
+      call->FinishWith(AskForRedisHandover(serving_, request->successor()));
     });
   }
 

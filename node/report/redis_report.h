@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "node/rpc/serving.h"
 #include "proto/slipstream/v1/admin.pb.h"
 
@@ -15,6 +17,9 @@ std::vector<std::string> RedisProblems(const Serving& serving);
 
 // The node has the port.
 v1::RedisStatus ReportRedis(const Serving& serving);
+
+// As Group::AskForHandover, if the node has a group.
+absl::Status AskForRedisHandover(const Serving& serving, absl::string_view successor);
 
 }  // namespace slipstream::node
 

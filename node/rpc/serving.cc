@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "node/messages/group_answer.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
@@ -15,8 +16,11 @@ WorkerPool& Serving::WorkersFor(Method method) const {
 
 absl::StatusOr<PeerResponse> Serving::Answer(PeerRequest request, const PeerCaller& caller,
                                              size_t request_bytes, storage::Lsn* lsn) const {
+  const auto answer = [&](PeerRequest asked) {
+    return replica->Answer(std::move(asked), service->host->Now(), lsn, caller);
+  };
   absl::StatusOr<PeerResponse> response =
-      replica->Answer(std::move(request), service->host->Now(), lsn, caller);
+      AnswerWithNews(std::move(request), answer, *group_news, Uptime);
   commits->NoteAppended(request_bytes);
   if (replica->has_outgoing()) service->host->WakeProtocol();
   return response;

@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "gossip/groups/group_news.h"
 #include "grpcpp/server_context.h"
 #include "grpcpp/support/status.h"
 #include "node/calls/method.h"
@@ -65,6 +66,7 @@ struct Serving {
   Edge* edge = nullptr;                   // Null unless the node mirrors a prefix.
   Fleet* fleet = nullptr;
   redis::Port* redis = nullptr;  // Null without --redis-listen.
+  gossip::GroupNews* group_news = nullptr;
   ConditionBoard* conditions = nullptr;
   SnapshotSaver* snapshots = nullptr;
   CallRecords* records = nullptr;

@@ -203,11 +203,21 @@ Update::Key& Update::Written(absl::string_view key) {
   return place->second;
 }
 
+void Update::HoldBeside(size_t bytes) {
+  if (bytes <= std::max(beside_bytes_, kQuickUpdateBytesMax)) return;
+  beside_bytes_ = bytes;
+  Hold();
+}
+
+void Update::Hold() {
+  if (context_ != nullptr && !is_in_vain()) Fail(context_->hold(bytes_ + beside_bytes_));
+}
+
 void Update::CountBytes(size_t bytes) {
   bytes_ += bytes;
   if (bytes_ <= kQuickUpdateBytesMax) return;
   if (source_ == Source::kMemory) lacks_read_ = true;
-  if (context_ != nullptr && !is_in_vain()) Fail(context_->hold(bytes_));
+  Hold();
   if (bytes_ <= kUpdateBytesMax) return;
   Fail(base::WithReason(absl::InvalidArgumentError(absl::StrCat("its keys and values take over ",
                                                                 kUpdateBytesMax, " bytes")),

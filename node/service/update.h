@@ -71,6 +71,8 @@ class Update {
   void Put(absl::string_view key, std::string value, uint64_t expires_at_ms);
   void Delete(absl::string_view key);
   void Fail(const absl::Status& why) { status_.Update(why); }
+  // The attempt is about to take `bytes` beside the values. The greatest such number counts.
+  void HoldBeside(size_t bytes);
 
   void RequireWritable(absl::string_view key) { Fail(service_.CheckWritable(key)); }
   // All reads must be of one moment, even if nothing is written.
@@ -132,6 +134,7 @@ class Update {
   absl::optional<storage::ReadResult> FetchWithoutValue(absl::string_view key);
   Key& Written(absl::string_view key);
   void CountBytes(size_t bytes);
+  void Hold();
 
   const Service& service_;
   const Source source_;
@@ -142,6 +145,7 @@ class Update {
   absl::Status status_;
   size_t write_count_ = 0;
   size_t bytes_ = 0;  // Of the keys and values that it holds.
+  size_t beside_bytes_ = 0;
   uint64_t relative_expiry_ms_ = 0;
   bool lacks_read_ = false;
   bool needs_snapshot_ = false;

@@ -12,6 +12,7 @@
 #include "gossip/marks/marks.h"
 #include "node/files/quarantine_file.h"
 #include "node/messages/peer_messages.h"
+#include "node/wire/wire_groups.h"
 #include "node/wire/wire_members.h"
 #include "node/wire/wire_values.h"
 
@@ -90,18 +91,22 @@ v1::AskStandingRequest ToProto(const AskStandingRequest& request) {
   message.set_has_news(request.has_news);
   message.set_wants_sync(request.wants_sync);
   *message.mutable_missed() = ToProto(request.missed);
+  AddGroups(request.groups, *message.mutable_groups());
   return message;
 }
 
 absl::StatusOr<AskStandingRequest> FromProto(const v1::AskStandingRequest& message) {
-  return AskStandingRequest{.has_news = message.has_news(),
-                            .missed = FromProto(message.missed()),
-                            .wants_sync = message.wants_sync()};
+  AskStandingRequest request{.has_news = message.has_news(),
+                             .missed = FromProto(message.missed()),
+                             .wants_sync = message.wants_sync()};
+  SLIP_ASSIGN_OR_RETURN(request.groups, ReadGroups(message.groups()));
+  return request;
 }
 
 v1::AskStandingResponse ToProto(const AskStandingResponse& response) {
   v1::AskStandingResponse message;
   *message.mutable_standing() = ToProto(response.heartbeat);
+  AddGroups(response.groups, *message.mutable_groups());
   return message;
 }
 
@@ -109,6 +114,7 @@ absl::StatusOr<AskStandingResponse> FromProto(const v1::AskStandingResponse& mes
   if (!message.has_standing()) return InvalidField("standing", "is missing");
   AskStandingResponse response;
   SLIP_ASSIGN_OR_RETURN(response.heartbeat, FromProto(message.standing()));
+  SLIP_ASSIGN_OR_RETURN(response.groups, ReadGroups(message.groups()));
   return response;
 }
 

@@ -219,6 +219,15 @@ void ValueCache::Add(Part& part, Item* item) {
     std::free(item);
     return;
   }
+  if (uint32_t& ghost = SlotOf(part, item->tail).ghost;
+      item->bytes() > part_bytes_max_ / kLargeItemsPerPart &&
+      BytesOf(part) + item->bytes() > part_bytes_max_ &&
+      (ghost & ~kReplacedBit) != GhostOf(item->tail)) {
+    ghost = GhostOf(item->tail);
+    part.was_full.store(true, std::memory_order_relaxed);
+    std::free(item);
+    return;
+  }
   while (BytesOf(part) + item->bytes() > part_bytes_max_) {
     part.was_full.store(true, std::memory_order_relaxed);
     EvictOne(part);

@@ -41,7 +41,9 @@ class ValueCache {
  public:
   static constexpr size_t kPartCount = 32;
   // What takes more than this share of its part is not kept.
-  static constexpr uint64_t kItemsPerPartMin = 16;
+  static constexpr uint64_t kItemsPerPartMin = 2;
+  // What takes more than this share pushes nothing out until it is read a second time.
+  static constexpr uint64_t kLargeItemsPerPart = 16;
 
   // What a Get says of a value beside its bytes, and where its record is, or was before compaction
   // copied it: as durable as the copy at least.

@@ -141,15 +141,27 @@ TEST(ValueCacheTest, StaysBelowItsBytesAndUsesThem) {
   EXPECT_GT(cache.stats().bytes, kCacheBytes * 9 / 10);
 }
 
-TEST(ValueCacheTest, ValuesAboveASixteenthOfAPartAreNotKept) {
+TEST(ValueCacheTest, ValuesAboveHalfOfAPartAreNotKept) {
   ValueCache cache(kCacheBytes);
   // Of a key of 3 bytes; 72 more are the item's and 8 the allocator's.
-  const uint64_t largest = kCacheBytes / ValueCache::kPartCount / 16 - 3 - 72 - 8;
+  const uint64_t largest = kCacheBytes / ValueCache::kPartCount / 2 - 3 - 72 - 8;
   const base::KeyId id = base::KeyIdOf("key");
   cache.Insert(id, cache.LeaseFor(id), "key", OriginOf(1), std::string(largest + 1, 'v'));
   EXPECT_FALSE(cache.Find(id, "key").has_value());
   cache.Insert(id, cache.LeaseFor(id), "key", OriginOf(1), std::string(largest, 'v'));
   EXPECT_TRUE(cache.Find(id, "key").has_value());
+}
+
+TEST(ValueCacheTest, ALargeValueEntersAFullCacheAtItsSecondRead) {
+  ValueCache cache(kCacheBytes);
+  for (uint64_t number = 0; number < 30'000; ++number) Read(cache, number);
+  const std::string large(kCacheBytes / ValueCache::kPartCount / 3, 'v');
+  const base::KeyId id = base::KeyIdOf("key");
+  for (const bool is_kept : {false, true}) {
+    cache.Insert(id, cache.LeaseFor(id), "key", OriginOf(1), large);
+    EXPECT_EQ(cache.Find(id, "key").has_value(), is_kept);
+  }
+  EXPECT_LE(cache.stats().bytes, kCacheBytes);
 }
 
 TEST(ValueCacheTest, TinyAndSwitchedOffCachesKeepNothing) {

@@ -87,6 +87,9 @@ class Node(harness.Daemon):
   def multi_get(self, keys: List[bytes], seconds: float = SECONDS_MAX, **terms):
     return self.kv.MultiGet(kv.MultiGetRequest(keys=keys, **terms), timeout=seconds)
 
+  def slipctl(self, *arguments: str) -> harness.Result:
+    return harness.slipctl(*arguments, endpoint=self.endpoint)
+
   def report(self):
     return self._admin.Status(admin.StatusRequest(), timeout=SECONDS_MAX)
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Two balancers with the file of examples/redis give their clients one order of commands.
+"""Two balancers with the file of examples/redis, or that of 0.5.0, keep one order of commands.
 
 The nodes are far apart, so a client that changes to the other one too early misses writes.
 """
@@ -21,6 +21,7 @@ import ports  # noqa: E402
 from nodes import cluster, harness, network  # noqa: E402
 
 CONFIGURATION = (ROOT / "examples/redis/haproxy.cfg").read_text()
+RELEASED_CONFIGURATION = (ROOT / "tests/programs/testdata/haproxy_0.5.0.cfg").read_text()
 DELAY_SECONDS = 0.03
 PAUSE_SECONDS = 2
 # The example's ports are free, as this program has a network of its own.
@@ -43,6 +44,7 @@ class BalancerTest(nodes.TestCase):
     self.tls.load_cert_chain(self.path("admin/tls.crt"), self.path("admin/tls.key"))
     self.nodes = list(map(self.start_member, ("n1", "n2"), self.network.hosts))
     cluster.wait_for_votes(self.nodes)
+    self.balancers = []
     # For each balancer: the answers to INCR, and how many connections have brought one.
     self.counts = {address: [] for address in BALANCERS}
     self.connection_counts = dict.fromkeys(BALANCERS, 0)
@@ -61,12 +63,16 @@ class BalancerTest(nodes.TestCase):
   def start_balancers(self, configuration: str):
     Path(self.path("haproxy.cfg")).write_text(configuration)
     first, second = (host.address for host in self.network.hosts)
+    while self.balancers:
+      self.balancers[-1].kill()
+      self.balancers.pop().wait()
     for address in BALANCERS:
       balancer = subprocess.Popen(["/usr/sbin/haproxy", "-f", self.path("haproxy.cfg")],
                                   cwd=self.path("ca"),
                                   env=harness.environment(NODE1=first, NODE2=second, BIND=address))
       self.addCleanup(balancer.wait)
       self.addCleanup(balancer.kill)
+      self.balancers.append(balancer)
 
   def count(self, address: str, is_over: threading.Event):
     """Keeps each connection for as long as it works, and then makes the next at once."""
@@ -117,7 +123,7 @@ class BalancerTest(nodes.TestCase):
     return time.monotonic() - begin
 
   def test_no_write_is_lost_when_the_active_node_stops_and_returns(self):
-    self.start_balancers(CONFIGURATION)
+    self.start_balancers(RELEASED_CONFIGURATION)
     with self.counting():
       with self.connecting_anew():
         self.assertEqual(self.nodes[0].stop(), 0)
@@ -126,9 +132,27 @@ class BalancerTest(nodes.TestCase):
     harness.wait_until(lambda: self.seconds_to_connect() < PAUSE_SECONDS, nodes.SECONDS_MAX,
                        "new connections wait no more")
 
+  def test_no_write_is_lost_on_the_way_from_the_released_file_to_a_group(self):
+    first, second = self.nodes
+    self.start_balancers(RELEASED_CONFIGURATION)
+    with self.counting():
+      with self.connecting_anew():
+        self.start_balancers(CONFIGURATION)
+      for node in (second, first):
+        self.assertEqual(node.stop(), 0)
+        node.flags += ("--redis-group=shop",)
+        node.start()
+        harness.wait_until(lambda: "n2 (active)" in second.slipctl("status").text,
+                           nodes.SECONDS_MAX, "the second node is active")
+        cluster.wait_for_votes(self.nodes)
+      harness.wait_until(lambda: "n1 (standby)" in second.slipctl("status").text,
+                         nodes.SECONDS_MAX, "the first node is a standby")
+      with self.connecting_anew():
+        self.assertEqual(second.stop(), 0)
+
   def test_one_node_serves_if_none_is_ready(self):
     self.assertEqual(self.nodes[0].stop(), 0)
-    self.start_balancers(CONFIGURATION.replace("/readyz", "/never"))
+    self.start_balancers(RELEASED_CONFIGURATION.replace("/readyz", "/never"))
     with self.counting():
       self.assertTrue(self.nodes[1].get(b"redis/0/count").value)
 

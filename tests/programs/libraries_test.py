@@ -53,5 +53,32 @@ class LibrariesTest(ports.TestCase):
         self.assertTrue(window.hit(limit, "ada"))
 
 
+class TwoSitesTest(ports.TestCase):
+
+  def php(self, job: str, node: ports.cluster.Node) -> subprocess.Popen:
+    return subprocess.Popen(["/usr/bin/php", f"{HERE}/symfony_sites.php", job],
+                            stdout=subprocess.PIPE,
+                            env=ports.harness.environment(SENTINEL=ports.port_of(node)))
+
+  def outputs_of(self, *runs: subprocess.Popen) -> list:
+    outputs = [each.communicate(timeout=ports.SECONDS_MAX)[0] for each in runs]
+    self.assertEqual({each.returncode for each in runs}, {0}, outputs)
+    return outputs
+
+  def test_symfonys_tags_hold_in_one_group(self):
+    endpoints = [f"127.0.0.1:{port}" for port in ports.harness.free_ports(2)]
+    one, other = sites = [
+        self.start("--redis-scripts", "--redis-group=shop", name=name, listen=endpoint,
+                   peers=",".join(endpoints)) for name, endpoint in zip("ab", endpoints)]
+    ports.cluster.wait_for_votes(sites)
+    ports.wait_until_none(lambda: one.slipctl("failover", "--to=a").error)
+    ports.wait_until_none(lambda: "a (active)" not in other.slipctl("status").text)
+    self.assertEqual(self.outputs_of(self.php("a", one), self.php("b", other)), [b"300"] * 2)
+    self.assertEqual(other.slipctl("failover").code, 0)
+    self.assertEqual(self.outputs_of(self.php("count", one)), [b"600"])
+    self.outputs_of(self.php("flush", one))
+    self.assertEqual(self.outputs_of(self.php("count", other)), [b"0"])
+
+
 if __name__ == "__main__":
   ports.harness.main()

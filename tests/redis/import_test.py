@@ -85,6 +85,14 @@ class ImportTest(ports.TestCase):
                   "1 key with a reserved"):
       self.assertIn(words, done.error)
 
+  def test_names_hyperloglogs_and_sets_that_may_be_tags(self):
+    self.source.pipeline("pfadd visitors a b", "set word HYLL", "setrange big 2000000 x")
+    self.assertNotIn("tag of a cache", self.copy().error)
+    self.source("sadd", "tag:prices", *(f"{number:0100}" for number in range(12_000)))
+    done = self.copy()
+    self.expect(1, done, 'stored 1 HyperLogLog, such as "visitors"')
+    self.expect(1, done, '1 set is missing, such as "tag:prices"')
+
   def test_copies_collections_whole_and_in_pieces(self):
     reads, unordered = [], []
     for size in (3, 1500):

@@ -29,9 +29,9 @@ def encode(*words) -> bytes:
 class Client:
   """A status or an error comes as a str with its sign, and the connection's end as EOFError."""
 
-  def __init__(self, endpoint: str, tls: ssl.SSLContext = None):
+  def __init__(self, endpoint: str, tls: ssl.SSLContext = None, seconds: float = SECONDS_MAX):
     host, port = endpoint.rsplit(":", 1)
-    self.socket = socket.create_connection((host, int(port)), SECONDS_MAX)
+    self.socket = socket.create_connection((host, int(port)), seconds)
     if tls:
       self.socket = tls.wrap_socket(self.socket, server_hostname=host)
     self._file = self.socket.makefile("rb")

@@ -40,7 +40,8 @@ STATISTICS_PORT = 8002
 class TwoSites:
   """The course of the test. A subclass brings the shops, and what they need of the nodes."""
 
-  node_flags = ()
+  def flags_of(self, name: str) -> tuple:
+    return ()
 
   def setUp(self):
     super().setUp()
@@ -74,7 +75,7 @@ class TwoSites:
     self.cert("node", name, f"--host={host.address}", f"--out={tls_dir}")
     node = cluster.SecureNode(self.path(name), self.path("admin"), name=name, listen=host.endpoint,
                               peers=",".join(self.hosts[peer].endpoint for peer in FOUNDERS),
-                              flags=(f"--tls-dir={tls_dir}", *self.node_flags))
+                              flags=(f"--tls-dir={tls_dir}", *self.flags_of(name)))
     node.program = (*host.prefix, self.program)
     self.addCleanup(node.discard)
     return node.start()
@@ -207,6 +208,9 @@ class RedisPortTest(TwoSites, nodes.TestCase):
     self.node_flags = ("--redis-listen=0.0.0.0:6379", f"--redis-users={users}", *shlex.split(flags))
     shutil.copy(self.path("ca/ca.crt"), self.directory)
 
+  def flags_of(self, name: str) -> tuple:
+    return tuple(flag.replace("=site-a", f"=site-{name[0]}") for flag in self.node_flags)
+
   def start_shops(self, near: list, _):
     statistics = pathlib.Path(self.path(f"{near[-1]}.cfg"))
     statistics.write_text(f"global\n  stats socket ipv4@0.0.0.0:{STATISTICS_PORT} level user\n")
@@ -217,15 +221,16 @@ class RedisPortTest(TwoSites, nodes.TestCase):
     locking_shop = ["env", f"PHP_INI_SCAN_DIR=:{self.shops}", *php, "-S",
                     f"0.0.0.0:{LOCKING_SHOP_PORT}", f"{self.shops}/shop.php"]
     self.start_programs(near[-1], [balancer, shop, locking_shop, [web.NODE, "express_shop.mjs"]],
-                        NODE1=self.hosts[near[0]].address, NODE2=self.hosts[near[1]].address,
+                        **{f"NODE{number}": self.hosts[name].address
+                           for number, name in enumerate(near[:-1], 1)},
                         REDIS_PASSWORD=self.password, NODE_EXTRA_CA_CERTS="ca.crt",
                         PHP_CLI_SERVER_WORKERS="8")
 
   def browse_through_failures(self):
     shops = [(self.hosts[site[-1]].address, LOCKING_SHOP_PORT) for site in SITES]
     harness.wait_until(lambda: all(map(is_listening, shops)), nodes.SECONDS_MAX, "PHP listens")
-    for node in self.nodes:
-      self.await_balancer(node, "UP")
+    for site in SITES:
+      self.await_balancer(site)
     with self.crowd.counting(shops):
       super().browse_through_failures()
     self.assertGreater(self.crowd.counts["additions"], BROWSER_COUNT // 4)
@@ -235,26 +240,29 @@ class RedisPortTest(TwoSites, nodes.TestCase):
     """Redis clients do not repeat a command at another node, so a few requests may fail."""
     with self.crowd.excusing_failures():
       yield
-      self.await_balancer(node, "DOWN")
+      self.await_balancer(next(site for site in SITES if node.name in site), lost=node.name)
 
   def restart(self, node: cluster.Node):
-    """The first node of a site takes its clients back, which cuts their connections."""
-    is_first = any(node.name == site[0] for site in SITES)
-    with self.crowd.excusing_failures() if is_first else contextlib.nullcontext():
-      super().restart(node)
-      self.await_balancer(node, "UP")
+    super().restart(node)
+    harness.wait_until(lambda: all(each.is_fit for each in node.report().redis.group_nodes
+                                   if each.is_self),
+                       harness.VOTE_SECONDS_MAX, f"{node.name} is a fit standby")
     self.crowd.await_actions(BROWSER_COUNT // 4)
 
-  def await_balancer(self, node: cluster.Node, status: str):
-    site, = (site for site in SITES if node.name in site)
+  def await_balancer(self, site: list, lost: str = ""):
+    """Waits until it leads to one node, which is not the one named `lost`."""
 
     def statuses() -> dict:
       with socket.create_connection((self.hosts[site[-1]].address, STATISTICS_PORT)) as balancer:
         balancer.sendall(b"show stat\n")
         return {row["svname"]: row["status"] for row in csv.DictReader(balancer.makefile())}
 
-    harness.wait_until(lambda: statuses()[f"ready{site.index(node.name) + 1}"] == status,
-                       harness.VOTE_SECONDS_MAX, f"the balancer calls {node.name} {status}")
+    def leads_to_one() -> bool:
+      up = [name for number, name in enumerate(site, 1)
+            if statuses().get(f"node{number}", "").startswith("UP")]
+      return len(up) == 1 and lost not in up
+
+    harness.wait_until(leads_to_one, harness.VOTE_SECONDS_MAX, f"{site[-1]} leads to one node")
 
 
 def is_listening(address: web.Address) -> bool:

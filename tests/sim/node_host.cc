@@ -69,6 +69,7 @@ void NodeHost::Start() {
   Record("start", life_, static_cast<uint64_t>(replica_->engine().actor()));
   clock_.ForgetLead();
   early_dropping_ = {};
+  group_news_ = std::make_unique<gossip::GroupNews>();
   replica_->NoteListening(endpoint());
   world_->Tell(&Checker::OnStarted, index_, *replica_);
   WatchDisk();

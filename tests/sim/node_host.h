@@ -25,6 +25,7 @@
 #include "base/random.h"
 #include "base/version.h"
 #include "gossip/contact.h"
+#include "gossip/groups/group_news.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/token.h"
 #include "node/replica/replica.h"
@@ -131,6 +132,9 @@ class NodeHost {
   // The rest is for those who serve clients, while it is up.
 
   node::Replica& replica() { return *replica_; }
+  gossip::GroupNews& group_news() { return *group_news_; }
+  // The time of that; it counts through a pause.
+  absl::Duration Uptime() const { return world_->scheduler.now() - absl::UnixEpoch(); }
   // By client. They end with this life.
   std::map<Endpoint, node::WatchRun>& watchers() { return watchers_; }
   // Runs `action` after `delay`, if this life still lasts; when it is paused then, after the pause.
@@ -220,6 +224,7 @@ class NodeHost {
   // Of this life.
   absl::Time busy_until_ = absl::InfinitePast();
   DiskHang hang_;
+  std::unique_ptr<gossip::GroupNews> group_news_;
   EarlyDropping early_dropping_;
   std::vector<gossip::Contact> contacts_;
   uint64_t epoch_ = 0;

@@ -16,6 +16,7 @@
 #include "gossip/marks/disk_state.h"
 #include "gossip/marks/features.h"
 #include "merkle/reconcile_message.h"
+#include "node/messages/group_answer.h"
 #include "node/messages/peer_messages.h"
 #include "node/service/serial_call.h"
 #include "node/wire/wire.h"
@@ -136,8 +137,13 @@ void NodeHost::OnRequest(size_t from, const node::PeerCaller& caller, uint64_t l
     storage::Lsn lsn = 0;
     absl::StatusOr<node::PeerResponse> response;
     absl::Duration delay;
+    const auto answer = [&](node::PeerRequest asked) {
+      return replica_->Answer(std::move(asked), Now(), &lsn, caller);
+    };
     const bool hangs = HangsIn([&] {
-      delay = TimeToDo([&] { response = replica_->Answer(*request, Now(), &lsn, caller); });
+      delay = TimeToDo([&] {
+        response = AnswerWithNews(*request, answer, *group_news_, [this] { return Uptime(); });
+      });
     });
     if (!response.ok() && absl::IsInvalidArgument(response.status())) {
       world_->failures.Report(

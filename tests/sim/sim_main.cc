@@ -8,6 +8,7 @@
 //   sim_main --serial ...         runs of serial calls, with faults that aim at their leader
 //   sim_main --edges ...          runs of a hub whose edges mirror prefixes
 //   sim_main --machines ...       runs with wrong clocks, unreadable sectors and a Redis client
+//   sim_main --groups ...         runs in which a Redis group has to change its active node
 //   sim_main --wide ...           runs of 7 to 10 nodes, which take turns at gossip
 //
 // Exits with 1 if one fails, after printing the promise that it broke and the end of its trace, and
@@ -46,7 +47,7 @@ bool ParseArguments(int count, char** values, Arguments& arguments) {
     if (number == nullptr || !absl::SimpleAtoi(value, number)) {
       absl::FPrintF(stderr,
                     "%s: not --seed=NUMBER, --seeds=COUNT, --long, --churn, --past, --serial, "
-                    "--edges, --machines or --wide\n",
+                    "--edges, --machines, --groups or --wide\n",
                     values[index]);
       return false;
     }

@@ -48,6 +48,12 @@ TEST_P(SimTest, KeepsMirrorsEqualAndLosesNoUpload) {
   EXPECT_TRUE(KeptAllPromises(RunSimulation(GetParam(), Kind::kEdges))) << "with --edges";
 }
 
+TEST_P(SimTest, KeepsOneNodeOfARedisGroupActive) {
+  const SimulationResult result = RunSimulation(GetParam(), Kind::kGroups);
+  EXPECT_TRUE(KeptAllPromises(result)) << "with --groups";
+  EXPECT_GT(result.operation_count, 0);
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, SimTest, SeedsUpTo(kTestedSeedCount),
                          testing::PrintToStringParamName());
 

@@ -44,6 +44,7 @@
 #include "tests/sim/client.h"
 #include "tests/sim/damage.h"
 #include "tests/sim/edges/edges.h"
+#include "tests/sim/groups/groups.h"
 #include "tests/sim/machines/machines.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/node_description.h"
@@ -407,6 +408,7 @@ absl::optional<Kind> ParseKind(absl::string_view name) {
   if (name == "wide") return Kind::kWide;
   if (name == "past") return Kind::kPast;
   if (name == "machines") return Kind::kMachines;
+  if (name == "groups") return Kind::kGroups;
   if (name == "edges") return Kind::kEdges;
   return absl::nullopt;
 }
@@ -419,6 +421,7 @@ SimulationResult RunSimulation(uint64_t seed, Kind kind) {
   ::mallopt(M_TRIM_THRESHOLD, 1 << 30);
   if (kind == Kind::kPast) return RunPast(seed);
   if (kind == Kind::kMachines) return RunMachines(seed);
+  if (kind == Kind::kGroups) return RunGroups(seed);
   if (kind == Kind::kEdges) return RunEdges(seed);
   return kind == Kind::kChurn ? RunChurn(seed) : Simulation(seed, kind).Run();
 }

@@ -26,7 +26,8 @@ namespace slipstream::sim {
 // A wide run is a short one with so many nodes that they take turns at gossip.
 // A run of kEdges has a hub and its mirrors: edges/edges.h.
 // A run of kMachines has wrong clocks and bad disks: machines.h.
-enum class Kind { kShort, kLong, kChurn, kSerial, kWide, kPast, kEdges, kMachines };
+// A run of kGroups has a Redis group and its client: groups/groups.h.
+enum class Kind { kShort, kLong, kChurn, kSerial, kWide, kPast, kEdges, kMachines, kGroups };
 
 // How a node comes to lack a few keys of many, for the cost of its repair to be checked.
 enum class Absence { kStopped, kKilledAfterLoad, kWithoutMarks };

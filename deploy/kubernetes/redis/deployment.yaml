@@ -3,7 +3,6 @@ kind: Deployment
 metadata:
   name: slipstream-redis
 spec:
-  # Both choose the same node.
   replicas: 2
   selector:
     matchLabels:
@@ -29,6 +28,7 @@ spec:
             # HAProxy knows no search domains.
             - {name: NODE1, value: slipstream-0.slipstream-peers.slipstream.svc.cluster.local}
             - {name: NODE2, value: slipstream-1.slipstream-peers.slipstream.svc.cluster.local}
+            - {name: NODE3, value: slipstream-2.slipstream-peers.slipstream.svc.cluster.local}
             - {name: FOLLOW_DNS, value: "true"}
             - {name: BIND, value: 0.0.0.0}
             - {name: CONNECTIONS_MAX, value: "4000"}

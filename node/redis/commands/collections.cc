@@ -36,21 +36,6 @@ uint64_t KeepPage(const ScanRequest& request, NameOfEach name_of, std::vector<Ea
 
 }  // namespace
 
-absl::StatusOr<absl::optional<absl::string_view>> FindFieldOf(const Call& call, Type type,
-                                                              absl::string_view field) {
-  SLIP_ASSIGN_OR_RETURN(const absl::string_view value, call.keys.FindElements(call.key(), type));
-  return FindField(value, field);
-}
-
-absl::StatusOr<size_t> ChangeFieldsOf(const Call& call, Type type, const FieldChanges& changes) {
-  SLIP_ASSIGN_OR_RETURN(const absl::string_view value, call.keys.FindElements(call.key(), type));
-  SLIP_ASSIGN_OR_RETURN(Edited edited, ChangeFields(value, changes));
-  const size_t count = edited.added_count + edited.removed_count;
-  const bool sets_contents = type == Type::kHash && changes.begin()->second.has_value();
-  if (count > 0 || sets_contents) call.keys.PutElements(call.key(), std::move(edited.value));
-  return count;
-}
-
 Slice SliceOf(int64_t first, int64_t last, size_t size) {
   const int64_t count = size;
   first = std::max<int64_t>(first < 0 ? count + first : first, 0);
@@ -75,14 +60,13 @@ void ReplyWithSet(const Collection& set, Reply& reply) {
 }
 
 absl::Status ReplyWithCount(const Call& call, Type type) {
-  SLIP_ASSIGN_OR_RETURN(const absl::string_view value, call.keys.FindElements(call.key(), type));
-  SLIP_ASSIGN_OR_RETURN(const size_t count, CountElements(value));
+  SLIP_ASSIGN_OR_RETURN(const size_t count, call.keys.CountElements(call.key(), type));
   call.reply.Integer(count);
   return absl::OkStatus();
 }
 
 absl::Status HasField(const Call& call, Type type) {
-  SLIP_ASSIGN_OR_RETURN(const auto content, FindFieldOf(call, type, call.words[2]));
+  SLIP_ASSIGN_OR_RETURN(const auto content, call.keys.FindField(call.key(), type, call.words[2]));
   call.reply.Integer(content.has_value());
   return absl::OkStatus();
 }
@@ -90,7 +74,7 @@ absl::Status HasField(const Call& call, Type type) {
 absl::Status DeleteFields(const Call& call, Type type) {
   FieldChanges changes;
   for (const absl::string_view field : call.words.subspan(2)) changes.try_emplace(field);
-  SLIP_ASSIGN_OR_RETURN(const size_t count, ChangeFieldsOf(call, type, changes));
+  SLIP_ASSIGN_OR_RETURN(const size_t count, call.keys.ChangeFields(call.key(), type, changes));
   call.reply.Integer(count);
   return absl::OkStatus();
 }

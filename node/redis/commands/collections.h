@@ -15,13 +15,6 @@
 
 namespace slipstream::node::redis {
 
-// Looks for `field` in the hash or set of the call's key, without decoding the others.
-absl::StatusOr<absl::optional<absl::string_view>> FindFieldOf(const Call& call, Type type,
-                                                              absl::string_view field);
-
-// Applies `changes` to it, and returns how many fields that has added or removed.
-absl::StatusOr<size_t> ChangeFieldsOf(const Call& call, Type type, const FieldChanges& changes);
-
 // The elements from `begin` up to, and without, `end`.
 struct Slice {
   size_t size() const { return end - begin; }

@@ -53,9 +53,9 @@ const absl::flat_hash_map<absl::string_view, const CommandSpec*>& CommandTable()
     auto* const table = new absl::flat_hash_map<absl::string_view, const CommandSpec*>();
     for (const absl::Span<const CommandSpec> family :
          {ConnectionCommands(), ExpiryCommands(), HashCommands(), InfoCommands(), KeyCommands(),
-          ListCommands(), ListingCommands(), ScriptCommands(), ServerCommands(),
+          ListCommands(), ListingCommands(), ScriptCommands(), SentinelCommands(), ServerCommands(),
           SetAlgebraCommands(), SetCommands(), SortedRangeCommands(), SortedSetCommands(),
-          StringCommands(), absl::MakeConstSpan(kTransactionCommands)}) {
+          StringCommands(), SubscriptionCommands(), absl::MakeConstSpan(kTransactionCommands)}) {
       for (const CommandSpec& spec : family) SLIP_CHECK(table->emplace(spec.name, &spec).second);
     }
     return table;

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 
 #include "absl/container/flat_hash_map.h"
@@ -39,6 +40,8 @@ struct ClientState {
   std::string library_name = {};
   std::string library_version = {};
   absl::optional<User> user = {};  // None: it has yet to log in. Without a password, no digest.
+  std::set<std::string> channels = {};  // What it has subscribed to.
+  std::set<std::string> patterns = {};
   bool has_quit = false;
 };
 
@@ -105,12 +108,14 @@ absl::Span<const CommandSpec> KeyCommands();
 absl::Span<const CommandSpec> ListCommands();
 absl::Span<const CommandSpec> ListingCommands();
 absl::Span<const CommandSpec> ScriptCommands();
+absl::Span<const CommandSpec> SentinelCommands();
 absl::Span<const CommandSpec> ServerCommands();
 absl::Span<const CommandSpec> SetAlgebraCommands();
 absl::Span<const CommandSpec> SetCommands();
 absl::Span<const CommandSpec> SortedRangeCommands();
 absl::Span<const CommandSpec> SortedSetCommands();
 absl::Span<const CommandSpec> StringCommands();
+absl::Span<const CommandSpec> SubscriptionCommands();
 
 // All of them, by their names in lower case.
 const absl::flat_hash_map<absl::string_view, const CommandSpec*>& CommandTable();

@@ -16,6 +16,7 @@
 #include "base/status_macros.h"
 #include "node/redis/commands/command.h"
 #include "node/redis/commands/errors.h"
+#include "node/redis/commands/subscriptions.h"
 
 namespace slipstream::node::redis {
 namespace {
@@ -55,7 +56,7 @@ absl::Status Auth(const Call& call) {
 
 int NumberOf(Protocol protocol) { return protocol == Protocol::kResp3 ? 3 : 2; }
 
-void Greet(const ClientState& client, Reply& reply) {
+void Greet(const ClientState& client, const Shared& shared, Reply& reply) {
   reply.set_protocol(client.protocol);
   reply.Map(7);
   for (const absl::string_view word : {"server", "redis", "version"}) reply.Bulk(word);
@@ -64,8 +65,9 @@ void Greet(const ClientState& client, Reply& reply) {
   reply.Integer(NumberOf(client.protocol));
   reply.Bulk("id");
   reply.Integer(client.id);
-  for (const absl::string_view word : {"mode", "standalone", "role", "master", "modules"})
-    reply.Bulk(word);
+  for (const absl::string_view word : {"mode", "standalone", "role"}) reply.Bulk(word);
+  reply.Bulk(shared.is_standby() ? "replica" : "master");
+  reply.Bulk("modules");
   reply.Array(0);
 }
 
@@ -90,12 +92,18 @@ absl::Status Hello(const Call& call) {
   if (!client.user.has_value())
     return Error("NOAUTH HELLO must be called with the client already authenticated, or with AUTH");
   call.client = std::move(client);
-  Greet(call.client, call.reply);
+  Greet(call.client, call.shared, call.reply);
   return absl::OkStatus();
 }
 
 absl::Status Echo(const Call& call) {
   if (call.words.size() > 2) return ArityError(call.words[0]);
+  if (call.Is(0, "ping") && HasSubscribed(call.client) && !call.reply.is_resp3()) {
+    call.reply.Array(2);
+    call.reply.Bulk("pong");
+    call.reply.Bulk(call.words.size() == 2 ? call.words[1] : "");
+    return absl::OkStatus();
+  }
   call.words.size() == 2 ? call.reply.Bulk(call.words[1]) : call.reply.Simple("PONG");
   return absl::OkStatus();
 }
@@ -154,18 +162,6 @@ absl::Status DescribeClient(const Call& call) {
   return absl::OkStatus();
 }
 
-// StackExchange.Redis listens there for a change of the primary, which never happens here.
-absl::Status Subscribe(const Call& call) {
-  if (call.words.size() != 2 || !absl::EndsWith(call.words[1], "__Booksleeve_MasterChanged"))
-    return Refusal("ERR unknown command 'subscribe'; Slipstream has no pub/sub",
-                   "Slipstream has no pub/sub");
-  call.reply.Push(3);
-  call.reply.Bulk("subscribe");
-  call.reply.Bulk(call.words[1]);
-  call.reply.Integer(1);
-  return absl::OkStatus();
-}
-
 constexpr CommandSpec kConnectionCommands[] = {
     {"auth", -2, Auth, Access::kRead, KeyWords::kNone, Route::kLogin},
     {"client", -2, DescribeClient, Access::kRead, KeyWords::kNone, Route::kClient},
@@ -175,7 +171,6 @@ constexpr CommandSpec kConnectionCommands[] = {
     {"quit", -1, Quit, Access::kRead, KeyWords::kNone, Route::kLogin},
     {"reset", 1, Reset, Access::kRead, KeyWords::kNone, Route::kLogin},
     {"select", 2, Select, Access::kRead, KeyWords::kNone, Route::kClient},
-    {"subscribe", -2, Subscribe, Access::kRead, KeyWords::kNone, Route::kClient},
 };
 
 }  // namespace

@@ -55,7 +55,9 @@ std::string CauseOf(const absl::Status& status) {
 }
 
 bool NeedsOtherNode(const absl::Status& status) {
-  return !status.ok() && absl::StartsWith(ErrorLine(status), "LOADING ");
+  if (status.ok()) return false;
+  const std::string line = ErrorLine(status);
+  return absl::StartsWith(line, "LOADING ") || absl::StartsWith(line, kStandbyLine);
 }
 
 absl::Status SyntaxError() { return Error("ERR syntax error"); }

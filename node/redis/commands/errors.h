@@ -20,7 +20,10 @@ absl::Status Error(absl::string_view line);
 absl::Status Refusal(absl::string_view line, absl::string_view cause = "");
 // Returns that cause, or the reason of an error of node/service. It is empty for a plain Error.
 std::string CauseOf(const absl::Status& status);
-// Whether `status` is LOADING, behind which the connection is closed.
+// How a standby's refusal begins. Clients know it by these words.
+inline constexpr absl::string_view kStandbyLine =
+    "READONLY You can't write against a read only replica.";
+// Whether `status` is LOADING or a standby's refusal, behind which the connection is closed.
 bool NeedsOtherNode(const absl::Status& status);
 
 absl::Status SyntaxError();

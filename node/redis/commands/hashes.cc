@@ -26,7 +26,7 @@ absl::StatusOr<Collection> FindHash(const Call& call) {
 
 // Sets the field that the call names.
 absl::Status PutField(const Call& call, absl::string_view content) {
-  return ChangeFieldsOf(call, Type::kHash, {{call.words[2], content}}).status();
+  return call.keys.ChangeFields(call.key(), Type::kHash, {{call.words[2], content}}).status();
 }
 
 absl::optional<absl::string_view> FieldOf(const Collection& hash, absl::string_view field) {
@@ -39,19 +39,22 @@ absl::Status HSet(const Call& call) {
   FieldChanges changes;
   for (size_t index = 2; index < call.words.size(); index += 2)
     changes[call.words[index]] = call.words[index + 1];
-  SLIP_ASSIGN_OR_RETURN(const size_t added_count, ChangeFieldsOf(call, Type::kHash, changes));
+  SLIP_ASSIGN_OR_RETURN(const size_t added_count,
+                        call.keys.ChangeFields(call.key(), Type::kHash, changes));
   call.Is(0, "hmset") ? call.reply.Ok() : call.reply.Integer(added_count);
   return absl::OkStatus();
 }
 
 absl::Status HSetNx(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(const auto content, FindFieldOf(call, Type::kHash, call.words[2]));
+  SLIP_ASSIGN_OR_RETURN(const auto content,
+                        call.keys.FindField(call.key(), Type::kHash, call.words[2]));
   call.reply.Integer(!content.has_value());
   return content.has_value() ? absl::OkStatus() : PutField(call, call.words[3]);
 }
 
 absl::Status HGet(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(const auto content, FindFieldOf(call, Type::kHash, call.words[2]));
+  SLIP_ASSIGN_OR_RETURN(const auto content,
+                        call.keys.FindField(call.key(), Type::kHash, call.words[2]));
   call.Is(0, "hstrlen") ? call.reply.Integer(content.value_or("").size())
                         : call.reply.BulkOrNull(content);
   return absl::OkStatus();
@@ -80,7 +83,8 @@ absl::Status HGetAll(const Call& call) {
 
 absl::Status HIncrBy(const Call& call) {
   SLIP_ASSIGN_OR_RETURN(const int64_t by, IntegerOf(call.words[3]));
-  SLIP_ASSIGN_OR_RETURN(const auto content, FindFieldOf(call, Type::kHash, call.words[2]));
+  SLIP_ASSIGN_OR_RETURN(const auto content,
+                        call.keys.FindField(call.key(), Type::kHash, call.words[2]));
   const absl::optional<int64_t> number = ParseInteger(content.value_or("0"));
   if (!number.has_value()) return Error("ERR hash value is not an integer");
   SLIP_ASSIGN_OR_RETURN(const int64_t sum, SumOf(*number, by));
@@ -91,7 +95,8 @@ absl::Status HIncrBy(const Call& call) {
 absl::Status HIncrByFloat(const Call& call) {
   SLIP_ASSIGN_OR_RETURN(const long double by, AmountOf(call.words[3]));
   if (std::isinf(by)) return Error("ERR value is NaN or Infinity");
-  SLIP_ASSIGN_OR_RETURN(const auto content, FindFieldOf(call, Type::kHash, call.words[2]));
+  SLIP_ASSIGN_OR_RETURN(const auto content,
+                        call.keys.FindField(call.key(), Type::kHash, call.words[2]));
   const absl::optional<long double> amount = ParseAmount(content.value_or("0"));
   if (!amount.has_value()) return Error("ERR hash value is not a float");
   SLIP_ASSIGN_OR_RETURN(const std::string sum, SumOfAmounts(*amount, by));

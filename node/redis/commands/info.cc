@@ -19,6 +19,7 @@
 #include "node/redis/commands/command.h"
 #include "node/redis/commands/errors.h"
 #include "node/redis/commands/rights.h"
+#include "node/redis/commands/sentinel.h"
 
 namespace slipstream::node::redis {
 namespace {
@@ -81,9 +82,7 @@ std::string StatsSection(const Call& call) {
                   {"evicted_keys", 0}});
 }
 
-std::string ReplicationSection(const Call&) {
-  return LinesOf({{"role", "master"}, {"connected_slaves", 0}});
-}
+std::string ReplicationSection(const Call& call) { return ReplicationLines(call.shared); }
 
 std::string CpuSection(const Call& call) {
   const ProcessFigures process = call.shared.process();

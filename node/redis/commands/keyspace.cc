@@ -12,14 +12,19 @@
 
 namespace slipstream::node::redis {
 
+std::string Keyspace::UseKey(absl::string_view name) {
+  if (!drafts_.empty()) WriteDraft(name);
+  return absl::StrCat(prefix_, name);
+}
+
 absl::optional<Item> Keyspace::Find(absl::string_view name) {
-  const absl::optional<Item> item = Read(absl::StrCat(prefix_, name));
+  const absl::optional<Item> item = Read(UseKey(name));
   ++(item.has_value() ? hit_count_ : miss_count_);
   return item;
 }
 
 bool Keyspace::Exists(absl::string_view name) {
-  const std::string key = absl::StrCat(prefix_, name);
+  const std::string key = UseKey(name);
   const bool exists = rules_.ModeOf(key) == Mode::kSession
                           ? Session(&update_, key, Session::Detail::kLiveness).Find().has_value()
                           : update_.ReadWithoutValue(key).found;
@@ -55,7 +60,7 @@ absl::StatusOr<absl::optional<Item>> Keyspace::Find(absl::string_view name, Type
 
 absl::StatusOr<absl::optional<absl::string_view>> Keyspace::FindValue(absl::string_view name,
                                                                       Type type) {
-  if (const std::string key = absl::StrCat(prefix_, name); rules_.ModeOf(key) == Mode::kSession) {
+  if (const std::string key = UseKey(name); rules_.ModeOf(key) == Mode::kSession) {
     const absl::optional<absl::string_view> value = Session::FreshValueOf(key, update_);
     if (value.has_value() && TypeOf(*value) == type) {
       ++hit_count_;
@@ -71,30 +76,39 @@ absl::StatusOr<absl::string_view> Keyspace::FindElements(absl::string_view name,
   return value.has_value() && !update_.is_in_vain() ? *value : EmptyValue(type);
 }
 
-absl::StatusOr<Collection> Keyspace::FindCollection(absl::string_view name, Type type) {
+absl::StatusOr<absl::string_view> Keyspace::FindElementsToDecode(absl::string_view name,
+                                                                 Type type) {
   SLIP_ASSIGN_OR_RETURN(const absl::string_view value, FindElements(name, type));
+  SLIP_ASSIGN_OR_RETURN(const size_t count, redis::CountElements(value));
+  HoldElements(std::min(count, value.size()));
+  return update_.is_in_vain() ? EmptyValue(type) : value;
+}
+
+absl::StatusOr<Collection> Keyspace::FindCollection(absl::string_view name, Type type) {
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view value, FindElementsToDecode(name, type));
   return DecodeCollection(value);
 }
 
 absl::StatusOr<List> Keyspace::FindList(absl::string_view name) {
-  SLIP_ASSIGN_OR_RETURN(const absl::string_view value, FindElements(name, Type::kList));
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view value, FindElementsToDecode(name, Type::kList));
   return DecodeList(value);
 }
 
 absl::StatusOr<SortedSet> Keyspace::FindSortedSet(absl::string_view name) {
-  SLIP_ASSIGN_OR_RETURN(const absl::string_view value, FindElements(name, Type::kSortedSet));
+  SLIP_ASSIGN_OR_RETURN(const absl::string_view value,
+                        FindElementsToDecode(name, Type::kSortedSet));
   return DecodeSortedSet(value);
 }
 
 Stamp Keyspace::StampOf(absl::string_view name) {
-  const std::string key = absl::StrCat(prefix_, name);
+  const std::string key = UseKey(name);
   return {Find(name).has_value(), rules_.ModeOf(key) == Mode::kSession
                                       ? Session(&update_, key).versions()
                                       : Session::Versions{update_.Read(key).version}};
 }
 
 void Keyspace::Put(absl::string_view name, std::string value, int64_t expires_at_ms) {
-  const std::string key = absl::StrCat(prefix_, name);
+  const std::string key = UseKey(name);
   const Mode mode = rules_.ModeOf(key);
   // Whether the expiry that a serial key keeps has passed is for the leader's clock to say.
   if (expires_at_ms != 0 && expires_at_ms <= now_ms() &&
@@ -117,6 +131,7 @@ void Keyspace::PutElements(absl::string_view name, std::string value, Expiry exp
       !gossip::KnowsRedisLists(shared_.service->replica->view()->oldest_protocol)) {
     return update_.Fail(Refusal("ERR lists and sorted sets need version 0.5.0 on all members"));
   }
+  if (expiry == Expiry::kKept) NoteIfShared(UseKey(name));
   const bool is_large = value.size() > update_.limits().value_bytes_max / 2;
   Put(name, std::move(value),
       expiry == Expiry::kKept ? Find(name).value_or(Item()).expires_at_ms : 0);
@@ -127,6 +142,18 @@ void Keyspace::PutElements(absl::string_view name, std::string value, Expiry exp
                       update_.now());
 }
 
+// What the earlier active node wrote is older than this one's reign, within the clocks' difference.
+void Keyspace::NoteIfShared(const std::string& key) {
+  if (shared_.group == nullptr || rules_.ModeOf(key) != Mode::kLocal) return;
+  const storage::ReadResult& read = update_.Read(key);
+  if (!read.found || read.version.actor == shared_.service->replica->engine().actor() ||
+      !update_.counts())
+    return;
+  if (update_.now() - base::TimeFromHlc(read.version.hlc) + absl::Seconds(1) <
+      shared_.group->active_for())
+    shared_.notices.NoteSharedCollection(key, update_.now());
+}
+
 void Keyspace::PutExpiry(absl::string_view name, const Item& item, int64_t expires_at_ms) {
   if (expires_at_ms <= now_ms()) return Delete(name);
   const std::string key = absl::StrCat(prefix_, name);
@@ -135,7 +162,7 @@ void Keyspace::PutExpiry(absl::string_view name, const Item& item, int64_t expir
 }
 
 void Keyspace::Delete(absl::string_view name) {
-  const std::string key = absl::StrCat(prefix_, name);
+  const std::string key = UseKey(name);
   rules_.ModeOf(key) == Mode::kSession ? Session(&update_, key).LogOut() : update_.Delete(key);
 }
 

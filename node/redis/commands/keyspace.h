@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -14,7 +15,9 @@
 #include "absl/types/span.h"
 #include "node/redis/commands/session.h"
 #include "node/redis/commands/shared.h"
+#include "node/redis/format/draft.h"
 #include "node/redis/format/stored_value.h"
+#include "node/redis/format/value_edits.h"
 #include "node/service/update.h"
 
 namespace slipstream::node::redis {
@@ -32,6 +35,9 @@ struct Stamp {
 };
 
 // Not thread-safe. A write beyond a limit fails the whole update.
+//
+// A collection that is changed again and again becomes a draft. Any other use of its key writes
+// that first, and whoever has changed a collection calls WriteDrafts before the update ends.
 class Keyspace {
  public:
   // All must outlive this object. With an empty `prefix`, names are whole keys.
@@ -47,11 +53,27 @@ class Keyspace {
   absl::StatusOr<absl::optional<Item>> Find(absl::string_view name, Type type);
   // The same without the expiry, which is quicker.
   absl::StatusOr<absl::optional<absl::string_view>> FindValue(absl::string_view name, Type type);
-  // In these four, an absent key counts as empty. The first returns the value as it is stored.
-  absl::StatusOr<absl::string_view> FindElements(absl::string_view name, Type type);
+  // In all that follow, an absent key counts as empty.
   absl::StatusOr<Collection> FindCollection(absl::string_view name, Type type);
   absl::StatusOr<List> FindList(absl::string_view name);
   absl::StatusOr<SortedSet> FindSortedSet(absl::string_view name);
+  // These are as in stored_value.h and value_edits.h. ChangeFields returns how many it has added
+  // or removed.
+  absl::StatusOr<size_t> CountElements(absl::string_view name, Type type);
+  absl::StatusOr<absl::optional<absl::string_view>> FindField(absl::string_view name, Type type,
+                                                              absl::string_view field);
+  absl::Status FindScores(absl::string_view name, ScoresByMember& scores);
+  absl::StatusOr<size_t> ChangeFields(absl::string_view name, Type type,
+                                      const FieldChanges& changes);
+  absl::Status ChangeScores(absl::string_view name, const ScoresByMember& before,
+                            const ScoresByMember& after);
+  absl::Status PushElements(absl::string_view name, Side side, Words elements);
+  void WriteDrafts();
+  // The command is about to have so many decoded elements. Fails the update if there is no room.
+  void HoldElements(size_t count) {
+    update_.HoldBeside(draft_bytes_ + count * kDecodedElementBytes);
+  }
+
   Stamp StampOf(absl::string_view name);
 
   // `expires_at_ms` is 0 for never.
@@ -75,6 +97,22 @@ class Keyspace {
 
  private:
   absl::optional<Item> Read(const std::string& key);
+  // Returns the value as it is stored.
+  absl::StatusOr<absl::string_view> FindElements(absl::string_view name, Type type);
+  // The same, if there is room to decode it.
+  absl::StatusOr<absl::string_view> FindElementsToDecode(absl::string_view name, Type type);
+  // Returns the key with its prefix, and writes its draft.
+  std::string UseKey(absl::string_view name);
+
+  // Tells the operator if another node has written the collection while this one was active.
+  void NoteIfShared(const std::string& key);
+
+  Draft* FindDraft(absl::string_view name, Type type);
+  // As PutElements, for a small change. After many of those the key gets a draft.
+  absl::Status PutEdited(absl::string_view name, std::string value);
+  // `draft` took `earlier_bytes` before it was changed.
+  void NoteDrafted(absl::string_view name, const Draft& draft, size_t earlier_bytes);
+  void WriteDraft(absl::string_view name);
 
   Update& update_;
   const Shared& shared_;
@@ -82,6 +120,10 @@ class Keyspace {
   const absl::string_view prefix_;
   size_t hit_count_ = 0;
   size_t miss_count_ = 0;
+  size_t edit_count_ = 0;
+  std::map<std::string, size_t, std::less<>> edit_counts_;  // Since the key's last draft.
+  std::map<std::string, Draft, std::less<>> drafts_;
+  size_t draft_bytes_ = 0;
 };
 
 }  // namespace slipstream::node::redis

@@ -35,12 +35,9 @@ void RemoveAt(Side side, size_t count, List& list) {
 
 template <Side kSide>
 absl::Status Push(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(const absl::string_view value,
-                        call.keys.FindElements(call.key(), Type::kList));
-  SLIP_ASSIGN_OR_RETURN(size_t count, CountElements(value));
+  SLIP_ASSIGN_OR_RETURN(size_t count, call.keys.CountElements(call.key(), Type::kList));
   if (count > 0 || !absl::EndsWithIgnoreCase(call.words[0], "pushx")) {
-    SLIP_ASSIGN_OR_RETURN(std::string pushed, PushElements(value, kSide, call.words.subspan(2)));
-    call.keys.PutElements(call.key(), std::move(pushed));
+    SLIP_RETURN_IF_ERROR(call.keys.PushElements(call.key(), kSide, call.words.subspan(2)));
     count += call.words.size() - 2;
   }
   call.reply.Integer(count);

@@ -33,6 +33,19 @@ void Notices::NoteOtherWriter(absl::Time now) {
   Add(kSeveralNodes, now);
 }
 
+void Notices::NoteSharedCollection(absl::string_view key, absl::Time now) {
+  absl::MutexLock lock(&mutex_);
+  shared_collections_ = {shared_collections_.count + 1, now};
+  shared_collection_ = std::string(key);
+}
+
+absl::optional<Notice> Notices::FindSharedCollection(absl::Time now) const {
+  absl::MutexLock lock(&mutex_);
+  const absl::Duration age = shared_collections_.AgeAt(now);
+  if (age > kLifetime) return absl::nullopt;
+  return Notice{shared_collection_, shared_collections_.count, age};
+}
+
 std::vector<Notice> Notices::List(absl::Time now) {
   absl::MutexLock lock(&mutex_);
   std::erase_if(tallies_, [now](const auto& each) { return each.second.AgeAt(now) > kLifetime; });

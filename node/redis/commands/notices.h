@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "absl/types/optional.h"
 
 namespace slipstream::node::redis {
 
@@ -33,6 +34,11 @@ class Notices {
   // so it becomes a notice only if it goes on.
   void NoteOtherWriter(absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
 
+  // Another node has written the collection `key` while this one was active.
+  void NoteSharedCollection(absl::string_view key, absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Returns the last such key as the text of a notice, unless that is older than kLifetime.
+  absl::optional<Notice> FindSharedCollection(absl::Time now) const ABSL_LOCKS_EXCLUDED(mutex_);
+
   // Returns those of the last kLifetime, in the order of their texts.
   std::vector<Notice> List(absl::Time now) ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -47,6 +53,8 @@ class Notices {
   mutable absl::Mutex mutex_;
   std::map<std::string, Tally, std::less<>> tallies_ ABSL_GUARDED_BY(mutex_);
   Tally other_writer_seconds_ ABSL_GUARDED_BY(mutex_);
+  Tally shared_collections_ ABSL_GUARDED_BY(mutex_);
+  std::string shared_collection_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace slipstream::node::redis

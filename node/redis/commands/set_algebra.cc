@@ -33,13 +33,17 @@ constexpr size_t kOperandMembersMax = 5'000'000;
 // Applies `operation` to `count` maps, which `find` returns by their index, one at a time. `join`
 // takes the two values of a member that two maps have.
 template <typename Map, typename Find, typename Join>
-absl::StatusOr<Map> Combine(SetOperation operation, size_t count, Find find, Join join) {
+absl::StatusOr<Map> Combine(SetOperation operation, size_t count, Find find, Join join,
+                            Keyspace& keys) {
   SLIP_ASSIGN_OR_RETURN(Map result, find(0));
   for (size_t index = 1, member_count = 0; index < count; ++index) {
     SLIP_ASSIGN_OR_RETURN(const Map other, find(index));
     if ((member_count += other.size()) > kOperandMembersMax)
       return Refusal(absl::StrCat("ERR the sets of one command have at most ", kOperandMembersMax,
                                   " members"));
+    // The operand has two forms for a moment, and a union takes its members too.
+    keys.HoldElements(result.size() + 3 * other.size());
+    SLIP_RETURN_IF_ERROR(keys.update().status());
     if (operation == SetOperation::kIntersection)
       absl::erase_if(result, [&other](const auto& each) { return !other.contains(each.first); });
     for (const auto& [member, value] : other) {
@@ -59,7 +63,8 @@ bool Stores(const Call& call) { return absl::EndsWithIgnoreCase(call.words[0], "
 
 absl::StatusOr<Collection> CombineSets(SetOperation operation, Words names, Keyspace& keys) {
   const auto find = [&](size_t index) { return keys.FindCollection(names[index], Type::kSet); };
-  return Combine<Collection>(operation, names.size(), find, [](auto empty, auto) { return empty; });
+  return Combine<Collection>(
+      operation, names.size(), find, [](auto empty, auto) { return empty; }, keys);
 }
 
 template <SetOperation kOperation>
@@ -160,10 +165,13 @@ absl::Status OfSortedSets(const Call& call) {
   const auto find = [&](size_t index) {
     return FindWeighted(operands.names[index], operands.weights[index], call.keys);
   };
-  SLIP_ASSIGN_OR_RETURN(
-      const WeightedScores scores,
-      Combine<WeightedScores>(kOperation, operands.names.size(), find, operands.aggregate));
+  SLIP_ASSIGN_OR_RETURN(const WeightedScores scores,
+                        Combine<WeightedScores>(kOperation, operands.names.size(), find,
+                                                operands.aggregate, call.keys));
   SortedSet set;
+  call.keys.HoldElements(scores.size() * 3 / 2);
+  SLIP_RETURN_IF_ERROR(call.keys.update().status());
+  set.reserve(scores.size());
   for (const auto& [member, score] : scores) set.push_back({score, member});
   std::sort(set.begin(), set.end());
   if (Stores(call)) {

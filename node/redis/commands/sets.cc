@@ -28,7 +28,8 @@ void PutSet(absl::string_view name, const Collection& set, const Call& call) {
 absl::Status SAdd(const Call& call) {
   FieldChanges changes;
   for (const absl::string_view member : call.words.subspan(2)) changes[member] = "";
-  SLIP_ASSIGN_OR_RETURN(const size_t count, ChangeFieldsOf(call, Type::kSet, changes));
+  SLIP_ASSIGN_OR_RETURN(const size_t count,
+                        call.keys.ChangeFields(call.key(), Type::kSet, changes));
   call.reply.Integer(count);
   return absl::OkStatus();
 }

@@ -6,15 +6,18 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "base/duration_histogram.h"
+#include "gossip/groups/group_standing.h"
 #include "node/redis/commands/census.h"
 #include "node/redis/commands/notices.h"
 #include "node/redis/format/key_rules.h"
 #include "node/redis/format/users.h"
+#include "node/redis/group/group.h"
 #include "node/redis/lua/script_cache.h"
 #include "node/service/service.h"
 
@@ -48,6 +51,7 @@ struct ProcessFigures {
 // Thread-safe. What it points to must outlive the connections.
 struct Shared {
   absl::Time Now() const { return service->host->Now(); }
+  bool is_standby() const { return group != nullptr && !group->is_active(); }
   // Tells the operator that `command` has failed, if `status` has a cause for that: see CauseOf.
   void NoteRefusal(absl::string_view command, const absl::Status& status) const;
 
@@ -56,6 +60,8 @@ struct Shared {
   ScriptCache* scripts = nullptr;                       // Null if scripts are off.
   std::function<std::shared_ptr<const Users>()> users;  // Returns null without a users file.
   std::function<ProcessFigures()> process;
+  Group* group = nullptr;  // Null without --redis-group.
+  std::function<std::vector<gossip::GroupStanding>()> standings = {};  // As GroupNews::List.
   mutable PortCounts counts = {};
   mutable Notices notices = {};
   mutable Census census = {};

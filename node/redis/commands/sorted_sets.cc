@@ -20,18 +20,12 @@
 namespace slipstream::node::redis {
 namespace {
 
-// The sorted set of a call, with the scores of some members.
-struct Lookup {
-  absl::string_view value;
+// Returns the scores that `members` have in the sorted set of a call.
+absl::StatusOr<ScoresByMember> LookUp(const Call& call, Words members) {
   ScoresByMember scores;
-};
-
-absl::StatusOr<Lookup> LookUp(const Call& call, Words members) {
-  Lookup lookup;
-  SLIP_ASSIGN_OR_RETURN(lookup.value, call.keys.FindElements(call.key(), Type::kSortedSet));
-  for (const absl::string_view member : members) lookup.scores.try_emplace(member);
-  SLIP_RETURN_IF_ERROR(FindScores(lookup.value, lookup.scores));
-  return lookup;
+  for (const absl::string_view member : members) scores.try_emplace(member);
+  SLIP_RETURN_IF_ERROR(call.keys.FindScores(call.key(), scores));
+  return scores;
 }
 
 void ReplyWithScore(absl::optional<double> score, Reply& reply) {
@@ -82,8 +76,8 @@ absl::Status ZAdd(const Call& call) {
   SLIP_ASSIGN_OR_RETURN(const Addition addition, AdditionOf(call));
   List members;
   for (const Scored& each : addition.members) members.push_back(each.member);
-  SLIP_ASSIGN_OR_RETURN(const Lookup before, LookUp(call, members));
-  ScoresByMember scores = before.scores;
+  SLIP_ASSIGN_OR_RETURN(const ScoresByMember before, LookUp(call, members));
+  ScoresByMember scores = before;
   size_t added_count = 0;
   size_t changed_count = 0;
   absl::optional<double> last_score;
@@ -98,26 +92,22 @@ absl::Status ZAdd(const Call& call) {
   }
   addition.increments ? ReplyWithScore(last_score, call.reply)
                       : call.reply.Integer(addition.counts_changes ? changed_count : added_count);
-  if (changed_count == 0) return absl::OkStatus();
-  SLIP_ASSIGN_OR_RETURN(Edited edited, ChangeScores(before.value, before.scores, scores));
-  call.keys.PutElements(call.key(), std::move(edited.value));
-  return absl::OkStatus();
+  return changed_count == 0 ? absl::OkStatus() : call.keys.ChangeScores(call.key(), before, scores);
 }
 
 absl::Status ZRem(const Call& call) {
-  SLIP_ASSIGN_OR_RETURN(const Lookup before, LookUp(call, call.words.subspan(2)));
-  SLIP_ASSIGN_OR_RETURN(Edited edited, ChangeScores(before.value, before.scores, {}));
-  if (edited.removed_count > 0) call.keys.PutElements(call.key(), std::move(edited.value));
-  call.reply.Integer(edited.removed_count);
-  return absl::OkStatus();
+  SLIP_ASSIGN_OR_RETURN(const ScoresByMember before, LookUp(call, call.words.subspan(2)));
+  const auto count = std::count_if(before.begin(), before.end(),
+                                   [](const auto& each) { return each.second.has_value(); });
+  call.reply.Integer(count);
+  return count == 0 ? absl::OkStatus() : call.keys.ChangeScores(call.key(), before, {});
 }
 
 absl::Status ZScore(const Call& call) {
   const Words members = call.words.subspan(2);
-  SLIP_ASSIGN_OR_RETURN(const Lookup lookup, LookUp(call, members));
+  SLIP_ASSIGN_OR_RETURN(const ScoresByMember scores, LookUp(call, members));
   if (call.Is(0, "zmscore")) call.reply.Array(members.size());
-  for (const absl::string_view member : members)
-    ReplyWithScore(lookup.scores.at(member), call.reply);
+  for (const absl::string_view member : members) ReplyWithScore(scores.at(member), call.reply);
   return absl::OkStatus();
 }
 

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <string>
 
+#include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "node/redis/format/key_rules.h"
 #include "node/sockets/endpoint.h"
@@ -18,6 +19,10 @@ struct PortOptions {
   bool runs_scripts = false;
   absl::optional<Endpoint> plain_listen = {};  // Without TLS, on loopback.
   size_t loop_count = 1;
+  std::string group = {};  // Empty: the node is in none.
+  absl::Duration down_after = absl::Seconds(3);
+  // The address that a Sentinel gives for this node. An empty host and the port 0 are found out.
+  Endpoint announce = {};
 };
 
 }  // namespace slipstream::node::redis

@@ -38,6 +38,9 @@ struct Scored {
 // In rising order. It has each member once.
 using SortedSet = std::vector<Scored>;
 
+// What an element of those takes at most, with the room that their growth needs.
+inline constexpr size_t kDecodedElementBytes = 64;
+
 Type TypeOf(absl::string_view value);
 // As the command TYPE answers.
 absl::string_view NameOf(Type type);

@@ -1,6 +1,7 @@
 #include "node/redis/port/client_loop.h"
 
 #include <memory>
+#include <utility>
 
 #include "node/threads/real_clock.h"
 #include "storage/io/shared_thread.h"
@@ -43,6 +44,12 @@ void ClientLoop::Take(Connection::Transport transport, int socket_fd) {
   memory_.Add(id, [this, id] { Evict(id); });
   events_.Post([this, id, transport, socket_fd] {
     connections_.try_emplace(id, &parts_, id, socket_fd, transport);
+  });
+}
+
+void ClientLoop::ForEach(std::function<void(Connection&)> visit) {
+  events_.Post([this, visit = std::move(visit)] {
+    for (auto& [id, connection] : connections_) visit(connection);
   });
 }
 

@@ -40,6 +40,9 @@ class ClientLoop {
   void Take(Connection::Transport transport, int socket_fd);
   size_t connection_count() const { return connection_count_; }
 
+  // Runs `visit` for each connection, on the loop's thread. Not after Dismiss.
+  void ForEach(std::function<void(Connection&)> visit);
+
   // Begins to close the connections, as Port::Dismiss tells. The thread ends with the last one.
   void Dismiss();
   void AwaitLastRead() const { reads_no_more_.WaitForNotification(); }

@@ -52,6 +52,17 @@ void Connection::DrainIfQuiet() {
   if (std::exchange(is_quiet_, true) && !conversation_.is_busy()) Drain();
 }
 
+void Connection::DrainIfNeedsActiveNode() {
+  if (conversation_.needs_active_node()) Drain();
+}
+
+void Connection::Publish(const SentinelEvent& event) {
+  if (is_aborted_ || is_closed_) return;
+  messages_ += conversation_.MessagesOf(event);
+  if (messages_.empty() || conversation_.is_busy()) return;
+  is_congested() ? Abort() : EndTurn();
+}
+
 void Connection::Abort() {
   is_aborted_ = true;
   sent_bytes_ = early_bytes_ = 0;
@@ -101,6 +112,7 @@ void Connection::Take(absl::string_view bytes) {
 void Connection::Serve() {
   if (!is_turn_due()) return Settle();
   if (parts_.port->shared.service->host->IsWaking()) return Hold();
+  if (conversation_.TakeHeld()) return HoldForGroup();
   conversation_.RunTurn();
   conversation_.is_busy() ? Settle() : EndTurn();
 }
@@ -110,6 +122,12 @@ void Connection::Hold() {
   is_held_ = true;
   parts_.port->shared.service->host->RunWhenAwake(
       [this](const absl::Status&) { parts_.post([this] { Release(); }); });
+  Settle();
+}
+
+void Connection::HoldForGroup() {
+  is_held_ = true;
+  parts_.port->shared.group->WhenSettled([this] { parts_.post([this] { Release(); }); });
   Settle();
 }
 
@@ -126,6 +144,7 @@ void Connection::EndTurn() {
     output_ += replies;
   }
   ClearOutput(replies);
+  if (!messages_.empty()) output_ += std::exchange(messages_, {});
   if (conversation_.is_over()) reads_ = false;
   is_aborted_ ? Abort() : Send();
 }

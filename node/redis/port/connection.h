@@ -45,6 +45,10 @@ class Connection {
   void Drain();
   // Does that if nothing has come or gone since the last call.
   void DrainIfQuiet();
+  // Does that if the client relies on the node being active.
+  void DrainIfNeedsActiveNode();
+  // Sends `event` if the client has subscribed to it.
+  void Publish(const SentinelEvent& event);
   // Closes as soon as no command is under way.
   void Abort();
   // Does that if the client has not said who it is within `time_max`.
@@ -59,6 +63,8 @@ class Connection {
   void Serve();
   // After a stall: runs nothing until the node is awake, and so knows who has hung up.
   void Hold();
+  // Likewise until the group has settled on its active node.
+  void HoldForGroup();
   void Release();
   void EndTurn();
   void Send();
@@ -79,6 +85,7 @@ class Connection {
   std::list<std::string> early_input_;  // What was read while no command could run.
   size_t early_bytes_ = 0;
   std::string output_;
+  std::string messages_;   // Published during a turn. They follow its replies.
   size_t sent_bytes_ = 0;  // Of `output_`.
   size_t held_bytes_ = 0;
   size_t conversation_bytes_ = 0;

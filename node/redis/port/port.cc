@@ -11,12 +11,15 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/notification.h"
 #include "absl/types/optional.h"
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "node/redis/port/client_loop.h"
+#include "node/redis/port/group_keeper.h"
+#include "node/redis/port/own_standing.h"
 #include "node/threads/heap_trimmer.h"
 #include "node/threads/real_clock.h"
 #include "node/threads/worker_pool.h"
@@ -46,12 +49,13 @@ class Port::Threads {
                    .rules = &port->options_.rules,
                    .scripts = port->options_.runs_scripts ? &scripts_ : nullptr,
                    .users = [port] { return port->users(); },
-                   .process = [this, port] { return DescribeProcess(port->options_.listen.port); }},
+                   .process = [this, port] { return DescribeProcess(port->options_.listen.port); },
+                   .standings = [news = node.group_news] { return news->List(Uptime()); }},
                .gate = node.gate,
                .access_log = node.access_log,
                .run_on_script_thread = std::bind_front(RunOnPool, &script_threads_),
                .run_on_write_thread = std::bind_front(RunOnPool, &write_threads_),
-               .standing = {.steady_now = SteadyNow}},
+               .standing = {.steady_now = SteadyNow, .is_in_group = !port->options_.group.empty()}},
         script_threads_({.thread_count = std::max(port->options_.loop_count, kScriptThreadsMin)}),
         write_threads_({.thread_count = port->options_.loop_count}) {
     const size_t loop_count = port->options_.loop_count;
@@ -68,8 +72,15 @@ class Port::Threads {
         return security->credentials()->CheckOwn(now);
       };
     }
+    if (parts_.standing.is_in_group) JoinGroup(port, node);
     while (loops_.size() < loop_count) loops_.emplace_back(options);
+    node.group_news->set_listener([this] { keeper_.Wake(); });
+    keeper_.Start(parts_.shared.group, node.group_news, [this](const auto& visit) {
+      for (ClientLoop& loop : loops_) loop.ForEach(visit);
+    });
   }
+
+  void Resign() { keeper_.Resign(); }
 
   void Take(Connection::Transport transport, int socket_fd) {
     const auto has_fewer = [](const ClientLoop& one, const ClientLoop& other) {
@@ -84,6 +95,7 @@ class Port::Threads {
   }
 
   void Join() {
+    keeper_.Stop();
     for (ClientLoop& loop : loops_) loop.Join();
   }
 
@@ -115,6 +127,26 @@ class Port::Threads {
   const Shared& shared() const { return parts_.shared; }
 
  private:
+  void JoinGroup(const Port* port, const Node& node) {
+    const Service* const service = node.service;
+    Group::Parts parts{
+        .service = service,
+        .news = node.group_news,
+        .now = Uptime,
+        .wake = [this] { keeper_.Wake(); },
+        .find_conditions =
+            [this, service] {
+              return parts_.standing.FitnessAt(*service, service->host->Now()).conditions;
+            },
+        .describe =
+            [port, service, listen_host = node.listen_host](gossip::GroupStanding& own) {
+              own.host = AnnouncedHost(port->options_, listen_host, *service->replica->view());
+              DescribeSettings(port->options_, port->users(), own);
+            }};
+    parts_.shared.group =
+        &group_.emplace(port->options_.group, port->options_.down_after, std::move(parts));
+  }
+
   ProcessFigures DescribeProcess(uint16_t port) const {
     rusage usage = {};
     SLIP_CHECK(getrusage(RUSAGE_SELF, &usage) == 0);
@@ -129,6 +161,8 @@ class Port::Threads {
   const absl::Duration opened_at_ = SteadyNow();
   ScriptCache scripts_;
   PortParts parts_;
+  GroupKeeper keeper_;
+  absl::optional<Group> group_;
   ConnectionMemory memory_;
   std::list<ClientLoop> loops_;
   // They end first, as they post to the loops.
@@ -164,6 +198,7 @@ Port::~Port() { Stop(); }
 
 void Port::Dismiss() {
   if (std::exchange(is_dismissed_, true)) return;
+  threads_->Resign();
   for (const auto& acceptor : acceptors_) acceptor->Stop();
   threads_->Dismiss();
 }
@@ -192,8 +227,31 @@ std::string Port::users_problem() const {
 
 const PortCounts& Port::counts() const { return threads_->shared().counts; }
 
+Group* Port::group() const { return threads_->shared().group; }
+
+absl::optional<Notice> Port::shared_collection() const {
+  constexpr size_t kShownBytesMax = 200;
+  absl::optional<Notice> notice =
+      threads_->shared().notices.FindSharedCollection(threads_->shared().Now());
+  if (!notice.has_value()) return notice;
+  notice->text = absl::StrCat(
+      "Another node writes the collection \"",
+      absl::CHexEscape(notice->text.substr(0, kShownBytesMax)),
+      "\" too, which loses elements; give both sites one --redis-group, or keys of their own");
+  return notice;
+}
+
 std::vector<Notice> Port::notices() const {
-  return threads_->shared().notices.List(threads_->shared().Now());
+  std::vector<Notice> notices = threads_->shared().notices.List(threads_->shared().Now());
+  const auto rivalry = group() == nullptr ? absl::nullopt : group()->rivalry();
+  if (!rivalry.has_value() || Uptime() - rivalry->ended_at > Notices::kLifetime) return notices;
+  notices.push_back(
+      {absl::StrCat("This node and ", rivalry->name, " were both active in the group ",
+                    group()->name(), " for ",
+                    absl::FormatDuration(absl::Ceil(rivalry->duration, absl::Seconds(1))),
+                    "; where both have written a key, the later write counts"),
+       rivalry->count, Uptime() - rivalry->ended_at});
+  return notices;
 }
 
 void Port::Complete(gossip::Fitness& fitness) const { threads_->Complete(fitness); }

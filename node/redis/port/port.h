@@ -12,9 +12,11 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "gossip/condition.h"
+#include "gossip/groups/group_news.h"
 #include "node/calls/access_log.h"
 #include "node/redis/commands/shared.h"
 #include "node/redis/format/port_options.h"
+#include "node/redis/group/group.h"
 #include "node/sockets/connection_acceptor.h"
 #include "node/threads/call_gate.h"
 #include "node/tls/transport_security.h"
@@ -30,6 +32,8 @@ class Port {
     CallGate* gate = nullptr;
     AccessLog* access_log = nullptr;
     const TransportSecurity* security = nullptr;  // Null: no TLS.
+    gossip::GroupNews* group_news = nullptr;
+    std::string listen_host;  // Of --listen.
     ConnectionOptions connections;
     absl::Duration handshake_time_max;
   };
@@ -38,7 +42,8 @@ class Port {
   static absl::StatusOr<std::unique_ptr<Port>> Open(const PortOptions& options, const Node& node);
   ~Port();
 
-  // Takes no more connections, and serves the open ones for a moment, so that most can be closed
+  // Hands over to a standby, if the node is the active one of a group. Then it takes no more
+  // connections, and serves the open ones for a moment, so that most can be closed
   // between two commands. Clients notice that, and connect again. Then it reads no more.
   void Dismiss();
   // Also waits for the commands under way, and briefly until the members have their writes. Both
@@ -56,7 +61,10 @@ class Port {
   // With the ports that were chosen.
   const PortOptions& options() const { return options_; }
   const PortCounts& counts() const;
+  Group* group() const;  // Null without one.
   std::vector<Notice> notices() const;
+  // A further one, which names a key, and so is not for the log.
+  absl::optional<Notice> shared_collection() const;
   // As Standing::Complete, which the owner is to call at least once a second.
   void Complete(gossip::Fitness& fitness) const;
   // As ConnectionAcceptor::SetDescriptorCountMax.

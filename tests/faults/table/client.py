@@ -10,7 +10,7 @@ from typing import Callable, Dict, Iterable, Iterator, List, Optional
 
 import grpc
 
-from machine import Machine, harness
+from machine import GROUP, GROUP_FLAG, Machine, harness
 import edges
 import ports
 from cluster import kv, kv_grpc, reason_of
@@ -233,9 +233,20 @@ class Client:
                     is_unavailable=answer.status == 503)
     return answer
 
+  def _connect_by_redis(self) -> ports.Client:
+    """In a group the machine is only the client's Sentinel."""
+    endpoint = ports.port_of(self.machine)
+    if GROUP_FLAG in self.machine.flags:
+      seconds = max(self.patience_seconds, _HANDSHAKE_SECONDS)
+      with contextlib.closing(ports.Client(endpoint, self._tls, seconds)) as sentinel:
+        address = sentinel("sentinel", "get-master-addr-by-name", GROUP)
+      if isinstance(address, str):
+        raise Refusal(f"{self.machine} says as a Sentinel: {address}")
+      return ports.Client(b":".join(address).decode(), self._tls, seconds)
+    return ports.Client(endpoint, self._tls)
+
   def _redis(self, commands: Iterable[tuple]) -> list:
-    with self._connection(
-        "Redis", lambda: ports.Client(ports.port_of(self.machine), self._tls)) as connection:
+    with self._connection("Redis", self._connect_by_redis) as connection:
       connection.socket.settimeout(self.patience_seconds)
       replies = connection.pipeline(*commands)
     for reply in replies:

@@ -24,6 +24,8 @@ from cluster import harness  # noqa: E402
 GRACE_SECONDS = 1
 SEGMENT_BYTES = 4280320  # The least that a node takes.
 SECTOR_BYTES = 4096
+GROUP = "hub"
+GROUP_FLAG = f"--redis-group={GROUP}"
 _LARGE_DISK_BYTES = 1 << 30
 _LIBRARIES = Path(harness.SLIPSTREAMD).parents[1] / "tests" / "faults"
 _FLAGS = (

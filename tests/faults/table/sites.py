@@ -6,7 +6,7 @@ import enum
 from pathlib import Path
 from typing import Dict, Iterator, List, NamedTuple, Optional, Tuple
 
-from machine import Clock, Machine, cluster, harness, wait_until_none
+from machine import GROUP_FLAG, Clock, Machine, cluster, harness, wait_until_none
 from cluster import kv
 from name_server import NameServer
 from ports import RULES
@@ -40,6 +40,7 @@ class Needs(NamedTuple):
   has_names: bool = False  # The voters know each other by name, and each has a name server.
   has_till: bool = False  # The edge uploads TILL too.
   keeps: bool = False  # The hub keeps the history of that.
+  has_group: bool = False  # The voters are one Redis group.
 
 
 def _tasks_of(machines: List[Machine]) -> List[Tuple[Machine, str]]:
@@ -199,6 +200,7 @@ class Site(contextlib.ExitStack):
     return machine.start()
 
   def _add_voter(self, name: str, *flags: str, **options) -> Machine:
+    flags += (GROUP_FLAG,) * self._needs.has_group
     return self._add(name, self._tls("admin"), f"--tls-dir={self._tls(name)}",
                      "--redis-listen=127.0.0.1:0", RULES, *flags, **options)
 

@@ -23,6 +23,7 @@ from accidents import (Accident, clock_ahead, clock_ahead_unnoticed, clock_behin
                        flipped_bit_at_start, frozen_process, keys_on_a_slow_disk,
                        new_disk, old_copy, restored_snapshot, thin_link, thin_uplink,
                        unreadable_sector, value_too_large_for_the_link)
+from groups import in_a_group
 from judge import Judge
 from outages import (boot_with_a_clock_ahead, boot_with_a_clock_behind, briefly_paused_machine,
                      hanging_disk, partition, passing_read_errors, paused_machine,
@@ -184,6 +185,10 @@ TABLE = [
     Cell(partition, VOTER, release_only=True),
     Cell(partition, LEADER, release_only=True),
     Cell(partition, EDGE, release_only=True),
+
+    *(Cell(in_a_group(blow), VOTER, release_only=blow not in (hanging_disk, partition))
+      for blow in (disk_filled_by_another, expired_certificate, frozen_process, hanging_disk,
+                   new_disk, old_copy, partition, passing_read_errors, suspended_machine)),
 ]
 
 

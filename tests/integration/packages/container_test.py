@@ -101,7 +101,7 @@ class ComposeTest(unittest.TestCase):
     sources = {mount.target: mount.source for mount in map(self.mount, service["volumes"])}
     start_balancer(self, self.network, "redis",
                    [sources.get(word, word) for word in service["command"]],
-                   sources[service["working_dir"]], service["environment"])
+                   new_directory(), service["environment"])
     self.assertEqual(count_in_redis(self.network, "redis", "--cacert", tls / "ca.crt", "--cert",
                                     tls / "tls.crt", "--key", tls / "tls.key"), [1, 2, 3])
 
@@ -232,7 +232,7 @@ class KubernetesTest(unittest.TestCase):
   def count_behind_the_balancer(self, network, authority, password):
     container, = self.balancer["spec"]["containers"]
     start_balancer(self, network, "balancer", container["command"],
-                   self.volume(["examples/redis/haproxy.cfg", authority], 0o644),
+                   self.volume(["examples/redis/haproxy.cfg"], 0o644),
                    {one["name"]: one["value"] for one in container["env"]})
     self.assertEqual(
         count_in_redis(network, "balancer", "--cacert", authority, REDISCLI_AUTH=password),

@@ -113,7 +113,7 @@ def start_balancer(test: unittest.TestCase, network: machines.Network, name: str
   network.write_resolver(root)
   # The name server has all names in one domain.
   nodes = {node: variables[node].removesuffix(".slipstream.svc.cluster.local") + ".test"
-           for node in ("NODE1", "NODE2")}
+           for node in ("NODE1", "NODE2", "NODE3")}
   process = subprocess.Popen(
       ["nsenter", f"--net=/run/netns/{name}", "unshare", "--mount", "sh", "-ec",
        'mount --bind "$0" /etc/resolv.conf; exec "$@"', root / "etc/resolv.conf", *command],

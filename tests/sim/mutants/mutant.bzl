@@ -14,6 +14,7 @@ _INCLUDED = [
     "//base:random",
     "//base:version",
     "//gossip",
+    "//gossip/groups",
     "//gossip/marks",
     "//gossip/members",
     "//merkle",
