@@ -46,6 +46,9 @@ type AdminServiceClient interface {
 	CheckIn(ctx context.Context, in *CheckInRequest, opts ...grpc.CallOption) (*CheckInResponse, error)
 	// At a hub: lists the edges that have checked in at any member, and checks their roots.
 	ListEdges(ctx context.Context, in *ListEdgesRequest, opts ...grpc.CallOption) (*ListEdgesResponse, error)
+	// Asks the active node of this node's Redis group to hand over. Returns at once; Status shows who
+	// is active. FAILED_PRECONDITION if the node has no group, or no standby can take over.
+	FailOver(ctx context.Context, in *FailOverRequest, opts ...grpc.CallOption) (*FailOverResponse, error)
 }
 
 type adminServiceClient struct {
@@ -186,6 +189,15 @@ func (c *adminServiceClient) ListEdges(ctx context.Context, in *ListEdgesRequest
 	return out, nil
 }
 
+func (c *adminServiceClient) FailOver(ctx context.Context, in *FailOverRequest, opts ...grpc.CallOption) (*FailOverResponse, error) {
+	out := new(FailOverResponse)
+	err := c.cc.Invoke(ctx, "/slipstream.v1.AdminService/FailOver", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AdminServiceServer is the server API for AdminService service.
 // All implementations must embed UnimplementedAdminServiceServer
 // for forward compatibility
@@ -219,6 +231,9 @@ type AdminServiceServer interface {
 	CheckIn(context.Context, *CheckInRequest) (*CheckInResponse, error)
 	// At a hub: lists the edges that have checked in at any member, and checks their roots.
 	ListEdges(context.Context, *ListEdgesRequest) (*ListEdgesResponse, error)
+	// Asks the active node of this node's Redis group to hand over. Returns at once; Status shows who
+	// is active. FAILED_PRECONDITION if the node has no group, or no standby can take over.
+	FailOver(context.Context, *FailOverRequest) (*FailOverResponse, error)
 	mustEmbedUnimplementedAdminServiceServer()
 }
 
@@ -261,6 +276,9 @@ func (UnimplementedAdminServiceServer) CheckIn(context.Context, *CheckInRequest)
 }
 func (UnimplementedAdminServiceServer) ListEdges(context.Context, *ListEdgesRequest) (*ListEdgesResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ListEdges not implemented")
+}
+func (UnimplementedAdminServiceServer) FailOver(context.Context, *FailOverRequest) (*FailOverResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method FailOver not implemented")
 }
 func (UnimplementedAdminServiceServer) mustEmbedUnimplementedAdminServiceServer() {}
 
@@ -499,6 +517,24 @@ func _AdminService_ListEdges_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AdminService_FailOver_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FailOverRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).FailOver(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/slipstream.v1.AdminService/FailOver",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).FailOver(ctx, req.(*FailOverRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 var _AdminService_serviceDesc = grpc.ServiceDesc{
 	ServiceName: "slipstream.v1.AdminService",
 	HandlerType: (*AdminServiceServer)(nil),
@@ -546,6 +582,10 @@ var _AdminService_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListEdges",
 			Handler:    _AdminService_ListEdges_Handler,
+		},
+		{
+			MethodName: "FailOver",
+			Handler:    _AdminService_FailOver_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -146,7 +146,7 @@ void Keyspace::PutElements(absl::string_view name, std::string value, Expiry exp
 void Keyspace::NoteIfShared(const std::string& key) {
   if (shared_.group == nullptr || rules_.ModeOf(key) != Mode::kLocal) return;
   const storage::ReadResult& read = update_.Read(key);
-  if (!read.found || read.version.actor == shared_.service->replica->engine().actor() ||
+  if (!read.found || read.version.actor == shared_.service->replica->store().actor() ||
       !update_.counts())
     return;
   if (update_.now() - base::TimeFromHlc(read.version.hlc) + absl::Seconds(1) <

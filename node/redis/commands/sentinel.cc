@@ -38,7 +38,7 @@ std::vector<const GroupStanding*> FindSentinels(const Call& call,
   }
   std::vector<const GroupStanding*> others;
   for (const auto& [address, each] : by_address) {
-    if (each->node_id != call.shared.service->replica->engine().node_id()) others.push_back(each);
+    if (each->node_id != call.shared.service->replica->store().node_id()) others.push_back(each);
   }
   return others;
 }

@@ -42,8 +42,8 @@ bool IsNews(const GroupStanding& now, const GroupStanding& told) {
 
 GroupStanding FirstStanding(std::string group, absl::Duration down_after, Replica& replica) {
   return {.group = std::move(group),
-          .node_id = replica.engine().node_id(),
-          .run = static_cast<uint64_t>(replica.engine().actor()),
+          .node_id = replica.store().node_id(),
+          .run = static_cast<uint64_t>(replica.store().actor()),
           .name = replica.options().name.substr(0, gossip::kGroupTextBytesMax),
           .down_after = down_after};
 }
@@ -88,7 +88,6 @@ absl::Duration Group::Tick() {
 
 gossip::Election::Outlook Group::LookAround(const ClusterView& cluster, absl::Duration now,
                                             std::vector<gossip::Condition> conditions) {
-  Replica& replica = *parts_.service->replica;
   gossip::Election::Outlook outlook{.ability = AbilityOf(std::move(conditions)),
                                     .mates = parts_.news->List(now),
                                     .has_heard_all = !cluster.members.empty(),
@@ -99,7 +98,7 @@ gossip::Election::Outlook Group::LookAround(const ClusterView& cluster, absl::Du
     return each.group != own.group || each.node_id == own.node_id;
   });
   // That is no cause for a handover, as it passes by itself.
-  if (!own.is_active() && (!cluster.awaited.empty() || replica.reads_through()))
+  if (!own.is_active() && (!cluster.awaited.empty() || parts_.service->Read().reads_through()))
     outlook.ability = std::min(outlook.ability, Ability::kImpaired);
   std::map<std::string, Link> earlier = std::exchange(links_, {});
   for (const MemberState& member : cluster.members) {
@@ -108,7 +107,7 @@ gossip::Election::Outlook Group::LookAround(const ClusterView& cluster, absl::Du
         earlier.try_emplace(member.endpoint, Link{.silent_since = now}).first->second;
     outlook.has_heard_all &= link.has_answered;
   }
-  outlook.has_heard_all |= !replica.has_peers();
+  outlook.has_heard_all |= !parts_.service->replica->has_peers();
   return outlook;
 }
 

@@ -295,6 +295,16 @@ class ExplainResponse(_message.Message):
     copies: _containers.RepeatedCompositeFieldContainer[KeyCopy]
     def __init__(self, copies: _Optional[_Iterable[_Union[KeyCopy, _Mapping]]] = ...) -> None: ...
 
+class FailOverRequest(_message.Message):
+    __slots__ = ["successor"]
+    SUCCESSOR_FIELD_NUMBER: _ClassVar[int]
+    successor: str
+    def __init__(self, successor: _Optional[str] = ...) -> None: ...
+
+class FailOverResponse(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
 class Fault(_message.Message):
     __slots__ = ["key", "version"]
     KEY_FIELD_NUMBER: _ClassVar[int]
@@ -560,6 +570,22 @@ class PushStats(_message.Message):
     received_record_count: int
     def __init__(self, pushed_record_count: _Optional[int] = ..., dropped_record_count: _Optional[int] = ..., received_record_count: _Optional[int] = ...) -> None: ...
 
+class RedisGroupNode(_message.Message):
+    __slots__ = ["endpoint", "is_active", "is_fit", "is_self", "is_silent", "name"]
+    ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    IS_ACTIVE_FIELD_NUMBER: _ClassVar[int]
+    IS_FIT_FIELD_NUMBER: _ClassVar[int]
+    IS_SELF_FIELD_NUMBER: _ClassVar[int]
+    IS_SILENT_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    endpoint: bytes
+    is_active: bool
+    is_fit: bool
+    is_self: bool
+    is_silent: bool
+    name: bytes
+    def __init__(self, name: _Optional[bytes] = ..., endpoint: _Optional[bytes] = ..., is_self: bool = ..., is_active: bool = ..., is_silent: bool = ..., is_fit: bool = ...) -> None: ...
+
 class RedisNotice(_message.Message):
     __slots__ = ["age_ms", "count", "text"]
     AGE_MS_FIELD_NUMBER: _ClassVar[int]
@@ -571,11 +597,13 @@ class RedisNotice(_message.Message):
     def __init__(self, text: _Optional[bytes] = ..., count: _Optional[int] = ..., age_ms: _Optional[int] = ...) -> None: ...
 
 class RedisStatus(_message.Message):
-    __slots__ = ["command_count", "connection_count", "databases", "endpoint", "keys", "notices", "plain_endpoint", "problems", "writes_lists"]
+    __slots__ = ["command_count", "connection_count", "databases", "endpoint", "group", "group_nodes", "keys", "notices", "plain_endpoint", "problems", "writes_lists"]
     COMMAND_COUNT_FIELD_NUMBER: _ClassVar[int]
     CONNECTION_COUNT_FIELD_NUMBER: _ClassVar[int]
     DATABASES_FIELD_NUMBER: _ClassVar[int]
     ENDPOINT_FIELD_NUMBER: _ClassVar[int]
+    GROUP_FIELD_NUMBER: _ClassVar[int]
+    GROUP_NODES_FIELD_NUMBER: _ClassVar[int]
     KEYS_FIELD_NUMBER: _ClassVar[int]
     NOTICES_FIELD_NUMBER: _ClassVar[int]
     PLAIN_ENDPOINT_FIELD_NUMBER: _ClassVar[int]
@@ -585,12 +613,14 @@ class RedisStatus(_message.Message):
     connection_count: int
     databases: bytes
     endpoint: str
+    group: str
+    group_nodes: _containers.RepeatedCompositeFieldContainer[RedisGroupNode]
     keys: bytes
     notices: _containers.RepeatedCompositeFieldContainer[RedisNotice]
     plain_endpoint: str
     problems: _containers.RepeatedScalarFieldContainer[bytes]
     writes_lists: bool
-    def __init__(self, endpoint: _Optional[str] = ..., connection_count: _Optional[int] = ..., command_count: _Optional[int] = ..., problems: _Optional[_Iterable[bytes]] = ..., keys: _Optional[bytes] = ..., databases: _Optional[bytes] = ..., plain_endpoint: _Optional[str] = ..., writes_lists: bool = ..., notices: _Optional[_Iterable[_Union[RedisNotice, _Mapping]]] = ...) -> None: ...
+    def __init__(self, endpoint: _Optional[str] = ..., connection_count: _Optional[int] = ..., command_count: _Optional[int] = ..., problems: _Optional[_Iterable[bytes]] = ..., keys: _Optional[bytes] = ..., databases: _Optional[bytes] = ..., plain_endpoint: _Optional[str] = ..., writes_lists: bool = ..., notices: _Optional[_Iterable[_Union[RedisNotice, _Mapping]]] = ..., group: _Optional[str] = ..., group_nodes: _Optional[_Iterable[_Union[RedisGroupNode, _Mapping]]] = ...) -> None: ...
 
 class RepairStats(_message.Message):
     __slots__ = ["failed_session_count", "held_back_record_count", "metadata_bytes", "pass_count", "received_record_bytes", "received_record_count", "round_trip_count", "sent_record_bytes", "sent_record_count", "session_count"]

@@ -76,6 +76,11 @@ class AdminServiceStub(object):
                 request_serializer=slipstream_dot_v1_dot_admin__pb2.ListEdgesRequest.SerializeToString,
                 response_deserializer=slipstream_dot_v1_dot_admin__pb2.ListEdgesResponse.FromString,
                 )
+        self.FailOver = channel.unary_unary(
+                '/slipstream.v1.AdminService/FailOver',
+                request_serializer=slipstream_dot_v1_dot_admin__pb2.FailOverRequest.SerializeToString,
+                response_deserializer=slipstream_dot_v1_dot_admin__pb2.FailOverResponse.FromString,
+                )
 
 
 class AdminServiceServicer(object):
@@ -172,6 +177,14 @@ class AdminServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def FailOver(self, request, context):
+        """Asks the active node of this node's Redis group to hand over. Returns at once; Status shows who
+        is active. FAILED_PRECONDITION if the node has no group, or no standby can take over.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_AdminServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -234,6 +247,11 @@ def add_AdminServiceServicer_to_server(servicer, server):
                     servicer.ListEdges,
                     request_deserializer=slipstream_dot_v1_dot_admin__pb2.ListEdgesRequest.FromString,
                     response_serializer=slipstream_dot_v1_dot_admin__pb2.ListEdgesResponse.SerializeToString,
+            ),
+            'FailOver': grpc.unary_unary_rpc_method_handler(
+                    servicer.FailOver,
+                    request_deserializer=slipstream_dot_v1_dot_admin__pb2.FailOverRequest.FromString,
+                    response_serializer=slipstream_dot_v1_dot_admin__pb2.FailOverResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -448,5 +466,22 @@ class AdminService(object):
         return grpc.experimental.unary_unary(request, target, '/slipstream.v1.AdminService/ListEdges',
             slipstream_dot_v1_dot_admin__pb2.ListEdgesRequest.SerializeToString,
             slipstream_dot_v1_dot_admin__pb2.ListEdgesResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def FailOver(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/slipstream.v1.AdminService/FailOver',
+            slipstream_dot_v1_dot_admin__pb2.FailOverRequest.SerializeToString,
+            slipstream_dot_v1_dot_admin__pb2.FailOverResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
