@@ -99,11 +99,13 @@ def run(command: List[str], stdin: bytes = b"", seconds: float = 60, **changes: 
 
 def read_until(terminal: int, end: bytes) -> str:
   """Returns what comes from `terminal` up to `end`."""
-  shown = b""
-  while end not in shown:
-    if not select.select([terminal], [], [], 20)[0]:
-      raise AssertionError(f"{end} does not come after {shown}")
-    shown += os.read(terminal, 1000)
+  shown, searched_bytes = bytearray(), 0
+  while shown.find(end, max(searched_bytes - len(end), 0)) < 0:
+    searched_bytes = len(shown)
+    if select.select([terminal], [], [], 20)[0]:
+      shown += os.read(terminal, 1 << 16)
+    if len(shown) == searched_bytes:
+      raise AssertionError(f"{end} does not come after {bytes(shown[-2000:])}")
   return shown.decode()
 
 
