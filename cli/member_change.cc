@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "cli/client/client.h"
+#include "cli/redis/failover_command.h"
 #include "cli/report/change_plan.h"
 #include "cli/report/change_progress.h"
 #include "cli/terminal/duration.h"
@@ -165,6 +166,7 @@ absl::StatusOr<ExitCode> ChangeMembers(v1::ChangeMembersRequest request, Consent
   } else {
     session.error << "slipctl: the members are so already; nothing has to change\n";
   }
+  for (const Plan::Seat& seat : RemovedSeats(plan)) MoveRedisClientsAway(seat, *client, session);
   const Interrupt interrupt;
   if (changes) {
     request.set_dry_run(false);

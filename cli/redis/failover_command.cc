@@ -16,6 +16,7 @@
 namespace slipstream::cli {
 namespace {
 
+constexpr absl::Duration kFailoverTimeout = absl::Seconds(10);
 constexpr absl::Duration kFailoverLookPause = absl::Milliseconds(50);
 
 // Returns a node without a name if the group has no active one.
@@ -26,7 +27,50 @@ v1::RedisGroupNode ActiveNodeOf(const v1::StatusResponse& status) {
   return {};
 }
 
+// Returns the first status that shows the successor as active.
+absl::StatusOr<v1::StatusResponse> HandOver(Client& client, const std::string& successor,
+                                            absl::Duration timeout) {
+  const absl::Duration deadline = node::SteadyNow() + timeout;
+  SLIP_ASSIGN_OR_RETURN(v1::StatusResponse status, client.Status());
+  const v1::RedisGroupNode before = ActiveNodeOf(status);
+  v1::FailOverRequest request;
+  request.set_successor(successor);
+  SLIP_RETURN_IF_ERROR(client.FailOver(request));
+  v1::RedisGroupNode active = before;
+  while (active.endpoint().empty() || (successor.empty() ? active.endpoint() == before.endpoint()
+                                                         : active.name() != successor)) {
+    if (node::SteadyNow() >= deadline) {
+      return absl::DeadlineExceededError(
+          absl::StrCat(Escape(before.name()),
+                       " has not handed over; the standby may be unable to get its last writes"));
+    }
+    absl::SleepFor(kFailoverLookPause);
+    SLIP_ASSIGN_OR_RETURN(status, client.Status());
+    active = ActiveNodeOf(status);
+  }
+  return status;
+}
+
 }  // namespace
+
+void MoveRedisClientsAway(const v1::ChangeMembersResponse::Seat& seat, Client& client,
+                          Session& session) {
+  // A node that cannot be asked is gone, or known to the members by another address.
+  Nodes nodes = session.nodes;
+  nodes.endpoints = {seat.endpoint()};
+  const std::unique_ptr<Client> own =
+      seat.ready() ? Client::Connect(nodes, session.timeout).value_or(nullptr) : nullptr;
+  Client& asked = own != nullptr ? *own : client;
+  const v1::RedisGroupNode active = ActiveNodeOf(asked.Status().value_or(v1::StatusResponse()));
+  if (own != nullptr ? !active.is_self() : active.name() != seat.name()) return;
+  const absl::Status moved = HandOver(asked, "", kFailoverTimeout).status();
+  session.error << "slipctl: " << (moved.ok() ? "" : "warning: ") << Escape(seat.name())
+                << (moved.ok()
+                        ? " has handed its Redis clients over"
+                        : absl::StrCat(" serves Redis clients, whose last writes may be lost: ",
+                                       moved.message()))
+                << "\n";
+}
 
 void FailoverCommand::Register(CommandLine& line) {
   CLI::App& failover =
@@ -35,33 +79,18 @@ void FailoverCommand::Register(CommandLine& line) {
                          .summary = "Make another node the active one of its Redis group",
                          .details = "Ask any node of the group. No acknowledged write is lost.",
                          .examples = {"slipctl failover", "slipctl failover --to n2"}},
-                .timeout = absl::Seconds(10)},
+                .timeout = kFailoverTimeout},
                [this](Session& session) { return Run(session); });
   failover.add_option("--to", successor_, "The node that is to take over (default: any standby)")
       ->type_name("NAME");
 }
 
 absl::StatusOr<ExitCode> FailoverCommand::Run(Session& session) const {
-  const absl::Duration deadline = node::SteadyNow() + session.timeout;
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout));
-  SLIP_ASSIGN_OR_RETURN(v1::StatusResponse status, client->Status());
-  const v1::RedisGroupNode before = ActiveNodeOf(status);
-  v1::FailOverRequest request;
-  request.set_successor(successor_);
-  SLIP_RETURN_IF_ERROR(client->FailOver(request));
-  v1::RedisGroupNode active = before;
-  while (active.endpoint().empty() || (successor_.empty() ? active.endpoint() == before.endpoint()
-                                                          : active.name() != successor_)) {
-    if (node::SteadyNow() >= deadline) {
-      return absl::DeadlineExceededError(
-          absl::StrCat(Escape(before.name()),
-                       " has not handed over; the standby may be unable to get its last writes"));
-    }
-    absl::SleepFor(kFailoverLookPause);
-    SLIP_ASSIGN_OR_RETURN(status, client->Status());
-    active = ActiveNodeOf(status);
-  }
+  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status,
+                        HandOver(*client, successor_, session.timeout));
+  const v1::RedisGroupNode active = ActiveNodeOf(status);
   if (session.format == OutputFormat::kJson) {
     session.out << Line({{"group", status.redis().group()},
                          {"active", Escape(active.name())},

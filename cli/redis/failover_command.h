@@ -5,7 +5,9 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "cli/client/client.h"
 #include "cli/terminal/command_line.h"
+#include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {
 
@@ -20,6 +22,11 @@ class FailoverCommand {
 
   std::string successor_;
 };
+
+// Has the node of `seat`, which is about to be removed, hand over if it is the active one of a
+// Redis group. Says what came of that. `client` is that of any member.
+void MoveRedisClientsAway(const v1::ChangeMembersResponse::Seat& seat, Client& client,
+                          Session& session);
 
 }  // namespace slipstream::cli
 

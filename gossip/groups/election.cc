@@ -33,7 +33,7 @@ void Election::OnMarks(const std::string& endpoint, Token heads, absl::Duration 
 }
 
 Door Election::DoorAt(absl::Duration now) const {
-  if (!own_.is_active()) return sees_handover_ ? Door::kHolding : Door::kShut;
+  if (!own_.is_active()) return sees_handover_ || awaits_takeover_ ? Door::kHolding : Door::kShut;
   return holds_since_.has_value() || HasStoodStill(now) ? Door::kHolding : Door::kOpen;
 }
 
@@ -81,6 +81,7 @@ bool Election::FollowHandover(const Outlook& outlook) {
       outlook.mates, [](const GroupStanding& mate) { return mate.is_fresh() && mate.is_active(); });
   if (sees_active || HasCome(names_until_)) own_.successor = 0;
   sees_handover_ = own_.successor != 0;
+  awaits_takeover_ = !sees_active && own_.ability != Ability::kNone;
   const GroupStanding::Promise given = std::exchange(own_.promise, {});
   for (const GroupStanding& mate : outlook.mates) {
     if (!mate.is_fresh()) continue;
@@ -95,7 +96,11 @@ bool Election::FollowHandover(const Outlook& outlook) {
 }
 
 bool Election::IsTurnToTakeOver(const Outlook& outlook) {
-  if (own_.ability == Ability::kNone) return false;
+  if (own_.ability == Ability::kNone) {
+    // What makes it unable may keep the news from it too.
+    quiet_since_ = advanced_at_;
+    return false;
+  }
   if (is_alone_) return true;
   absl::Duration silence = own_.down_after;
   for (const GroupStanding& mate : outlook.mates) {
@@ -223,7 +228,7 @@ void Election::StandBy() {
   own_.reign = own_.successor = 0;
   own_.promise = {};
   quiet_since_ = advanced_at_;
-  sees_handover_ = false;
+  sees_handover_ = awaits_takeover_ = false;
   turn_came_at_.reset();
   marks_.clear();
   holds_since_.reset();

@@ -130,6 +130,7 @@ class Election {
   absl::Duration quiet_since_;  // The last sign of an active node.
   absl::Duration names_until_ = -absl::InfiniteDuration();
   bool sees_handover_ = false;
+  bool awaits_takeover_ = false;  // It knows no active node, so it or another will soon be that.
   absl::optional<absl::Duration> turn_came_at_;
   std::map<std::string, MemberMarks> marks_;
 

@@ -70,6 +70,19 @@ TEST_F(ElectionTest, AnAblerStandbyGoesFirstWhateverItsId) {
   EXPECT_TRUE(own().is_active());
 }
 
+TEST_F(ElectionTest, TheSilenceCountsOnlyWhileTheNodeIsAble) {
+  mate().role = GroupRole::kActive;
+  is_silent_ = true;
+  outlook_.ability = Ability::kNone;
+  Pass(10 * kSilence);
+  EXPECT_EQ(door(), Door::kShut);
+  outlook_.ability = Ability::kFull;
+  Pass(kSilence - kTestBeat);
+  EXPECT_EQ(door(), Door::kHolding);
+  Pass(kTestBeat);
+  EXPECT_EQ(door(), Door::kOpen);
+}
+
 TEST_F(ElectionTest, ANodeThatSendsClientsAwayNeverTakesOver) {
   outlook_ = {.ability = Ability::kNone, .has_heard_all = true};
   Pass(10 * kSilence);

@@ -59,7 +59,10 @@ class Conversation {
   }
   // Looks again who the client is, and returns whether it is known.
   bool Authenticate();
-  size_t memory_bytes() const { return reader_.memory_bytes() + transaction_.memory_bytes(); }
+  size_t memory_bytes() const {
+    return reader_.memory_bytes() + words_.capacity() * sizeof(absl::string_view) +
+           transaction_.memory_bytes();
+  }
 
  private:
   // Returns the request that comes `ahead` behind the next one; nothing if that is not whole.

@@ -18,7 +18,9 @@ absl::Status Request::AddToPlan(const CommandSpec& command, Words its_words, Pla
   if (command.name == "info") plan.needs_disk = true;
   SLIP_RETURN_IF_ERROR(CheckMayRun(*client.user, command));
   if (command.access == Access::kWrite) plan.access = Access::kWrite;
-  for (size_t index = 0; const absl::string_view name : KeyNamesOf(command, its_words)) {
+  const auto names = KeyNamesOf(command, its_words);
+  SLIP_RETURN_IF_ERROR(turn.memory().HoldKeys(plan.keys.size() + names.size()));
+  for (size_t index = 0; const absl::string_view name : names) {
     SLIP_RETURN_IF_ERROR(CheckKey(plan.keys.emplace_back(absl::StrCat(prefix(), name)),
                                   AccessToKey(command, index++)));
   }

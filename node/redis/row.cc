@@ -4,8 +4,15 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/time/time.h"
 
 namespace slipstream::node::redis {
+namespace {
+
+// Other clients of the key wait meanwhile.
+constexpr absl::Duration kRowTimeMax = absl::Milliseconds(20);
+
+}  // namespace
 
 bool Row::BeginsWith(const CommandSpec& spec) {
   constexpr std::array<absl::string_view, 11> kEdits = {"hdel",  "hincrby", "hmset", "hset",
@@ -33,7 +40,9 @@ void Row::Attempt(Update& update) {
   reply_ends_.clear();
   Keyspace keys(&update, &first_.shared(), first_.prefix());
   for (const Words words : commands_) {
-    if (update.is_in_vain()) break;
+    if (update.is_in_vain() ||
+        (!reply_ends_.empty() && first_.shared().Now() - update.now() > kRowTimeMax))
+      break;
     Reply reply(&replies_, first_.client.protocol);
     first_.Attempt(**FindCommand(words), words, keys, reply);
     reply_ends_.push_back(replies_.size());
@@ -46,7 +55,7 @@ bool Row::Answer(const absl::Status& outcome, std::string& replies) {
   if (!outcome.ok() && has_failed_) return false;
   const absl::Status told = first_.client.user->identity.grants.Conceal(outcome);
   const UpdateResult result = first_.turn.current_result();
-  for (size_t index = 0, begin = 0; index < commands_.size(); ++index) {
+  for (size_t index = 0, begin = 0; index < size(); ++index) {
     if (outcome.ok()) {
       replies.append(replies_, begin, reply_ends_[index] - begin);
       begin = reply_ends_[index];

@@ -3,6 +3,7 @@
 #ifndef SLIPSTREAM_NODE_REDIS_ROW_H_
 #define SLIPSTREAM_NODE_REDIS_ROW_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <string>
 #include <utility>
@@ -35,7 +36,8 @@ class Row {
   // if nothing was done, as one of them would fail, so that they are to run one by one.
   bool Answer(const absl::Status& outcome, std::string& replies);
 
-  size_t size() const { return commands_.size(); }
+  // How many of the commands it has got to. A slow row leaves the others to a later one.
+  size_t size() const { return std::max<size_t>(reply_ends_.size(), 1); }
 
  private:
   void Attempt(Update& update);

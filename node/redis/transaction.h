@@ -20,7 +20,7 @@ class Transaction {
   bool is_open() const { return is_open_; }
   // Whether a command of `spec` is to be queued, not run.
   bool Takes(const CommandSpec& spec) const;
-  size_t memory_bytes() const { return bytes_; }
+  size_t memory_bytes() const { return bytes_ + watched_.size() * 2 * sizeof(Stamp); }
 
   // Whether it has a key that a standby does not serve.
   bool needs_active_node() const { return needs_active_node_; }

@@ -178,6 +178,10 @@ void Turn::Note(const UpdateResult& result) {
 void Turn::EndReply(absl::string_view command, const absl::Status& status, size_t queued_count) {
   PortCounts& counts = parts_.shared.counts;
   const size_t begin = ended_.empty() ? 0 : ended_.back().end;
+  if (has_fallen_silent_ || (!status.ok() && HasJustLostItsReign(status))) {
+    has_fallen_silent_ = needs_other_node_ = true;
+    return replies_.resize(begin);
+  }
   if (!status.ok()) {
     Reply reply(&replies_, Protocol::kResp2, begin);
     Conclude(status, reply, queued_count);
@@ -188,6 +192,15 @@ void Turn::EndReply(absl::string_view command, const absl::Status& status, size_
   if (!status.ok() || replies_[begin] == '-') ++counts.error_count;
   memory_.EndCommand(replies_.size() - begin);
   ended_.push_back({replies_.size(), queued_count, std::exchange(current_, {})});
+}
+
+// Clients try again when a connection closes, as after a Sentinel's failover, but many take an
+// error for a missing key.
+bool Turn::HasJustLostItsReign(const absl::Status& error) const {
+  const Group* const group = parts_.shared.group;
+  return group != nullptr &&
+         (group->HasEnded(pass_) ||
+          (NeedsOtherNode(error) && !group->is_active() && group->was_active_lately()));
 }
 
 void Turn::Acknowledge() {
@@ -208,6 +221,7 @@ bool Turn::is_gone() const {
 absl::Duration Turn::age() const { return parts_.shared.Now() - began_at_; }
 
 bool Turn::is_full() const {
+  if (has_fallen_silent_) return true;
   if (ended_.empty()) return false;
   return replies_.size() >= kTurnReplyBytesMax ||
          absl::AbsDuration(parts_.shared.service->host->Now() - began_at_) > kTurnTimeMax;

@@ -71,7 +71,8 @@ class Turn final : private Client {
   const UpdateResult& current_result() const { return current_; }
 
   // Ends the reply to one command, which is what was appended since the last call. If `status` is
-  // an error, that takes its place. `queued_count` as in Conclude.
+  // an error, that takes its place, or the end of the connection if the node has just become a
+  // standby. `queued_count` as in Conclude.
   void EndReply(absl::string_view command, const absl::Status& status, size_t queued_count = 0);
   // To be called last. If the node may no longer acknowledge its writes, errors take their place.
   void Acknowledge();
@@ -138,6 +139,7 @@ class Turn final : private Client {
   void AttemptUpdate(Update& update);
   void EndUpdate(const absl::StatusOr<UpdateResult>& result);
   bool IsSerial(const Plan& plan) const;
+  bool HasJustLostItsReign(const absl::Status& error) const;
   void Revoke(const absl::Status& why);
 
   PortParts& parts_;
@@ -158,6 +160,7 @@ class Turn final : private Client {
   Consistency serial_;
   storage::Lsn lsn_ = 0;
   bool needs_other_node_ = false;
+  bool has_fallen_silent_ = false;  // No further command gets a reply.
   bool adopts_reads_ = false;
   absl::Status waited_;
   UpdateResult current_;  // Of the command that runs.

@@ -12,8 +12,18 @@ namespace slipstream::node::redis {
 namespace {
 
 constexpr size_t kUncountedReplyBytesMax = 64 << 10;
+constexpr size_t kUncountedKeysMax = 256;
+// A key's word, its place in the plan, and its copies in the queues.
+constexpr size_t kBytesPerPlannedKey = 192;
 
 }  // namespace
+
+absl::Status TurnMemory::HoldKeys(size_t count) {
+  if (count <= kUncountedKeysMax) return absl::OkStatus();
+  key_bytes_ = count * kBytesPerPlannedKey;
+  Charge();
+  return refusal_;
+}
 
 absl::Status TurnMemory::HoldUpdate(size_t bytes) {
   update_bytes_ = bytes;
@@ -35,19 +45,19 @@ bool TurnMemory::Allows(size_t reply_bytes) {
 }
 
 void TurnMemory::EndCommand(size_t reply_bytes) {
-  if (update_bytes_ + reply_bytes_ == 0) return;
-  update_bytes_ = 0;
+  if (key_bytes_ + update_bytes_ + reply_bytes_ == 0) return;
+  key_bytes_ = update_bytes_ = 0;
   reply_bytes_ = std::exchange(refusal_, {}).ok() ? std::min(reply_bytes_, reply_bytes) : 0;
   Charge();
 }
 
 void TurnMemory::Charge() {
   if (!refusal_.ok()) return;
-  const size_t bytes = update_bytes_ + reply_bytes_;
+  const size_t bytes = key_bytes_ + update_bytes_ + reply_bytes_;
   refusal_ = ticket_->HoldBytes(bytes);
   if (refusal_.ok() || bytes <= gate_.bytes_max()) return;
   refusal_ = base::WithReason(absl::ResourceExhaustedError(absl::StrCat(
-                                  "the values and the reply of this command take over ",
+                                  "the keys, the values and the reply of this command take over ",
                                   gate_.bytes_max(), " bytes; see --call-bytes-max")),
                               base::kReasonAnswerSize);
 }

@@ -20,8 +20,9 @@ class TurnMemory final : public ReplyRoom {
   // a turn that was admitted.
   const absl::Status& admission() const { return ticket_.status(); }
 
-  // Errors as Ticket::HoldBytes, and ANSWER_SIZE if trying again cannot help. After an error, both
+  // Errors as Ticket::HoldBytes, and ANSWER_SIZE if trying again cannot help. After an error, all
   // fail until the command ends.
+  absl::Status HoldKeys(size_t count);
   absl::Status HoldUpdate(size_t bytes);
   absl::Status HoldReply(const Reply& reply);
   bool Allows(size_t reply_bytes) override;
@@ -35,6 +36,7 @@ class TurnMemory final : public ReplyRoom {
   const CallGate& gate_;
   absl::StatusOr<CallGate::Ticket> ticket_;
   absl::Status refusal_;
+  size_t key_bytes_ = 0;
   size_t update_bytes_ = 0;
   size_t reply_bytes_ = 0;  // Of the largest reply, as a turn ends with one that is large.
 };

@@ -339,7 +339,7 @@ void ReplicaProtocol::ReviewClock(absl::Time now) {
   bool reaches_peer = false;
   size_t sound_count = 0;
   for (const gossip::Member& member : state_.members().all()) {
-    if (member.state == gossip::PeerState::kSelf) continue;
+    if (member.is_self) continue;
     if (!IsListed(member) && CheckNoCopy(member, state_).ok()) continue;
     has_peers = true;
     reaches_peer = reaches_peer || member.is_reachable();
@@ -367,7 +367,7 @@ void ReplicaProtocol::ReviewClock(absl::Time now) {
 
 MemberState ReplicaProtocol::StateOf(const gossip::Member& member, absl::Time now) const {
   MemberState state{.endpoint = member.endpoint,
-                    .self = member.state == gossip::PeerState::kSelf,
+                    .self = member.is_self,
                     .reachable = member.is_reachable(),
                     .summary = member.summary,
                     .last_seen = member.last_seen,

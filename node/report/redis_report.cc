@@ -62,7 +62,12 @@ void AddGroupProblems(const Serving& serving, std::vector<std::string>& problems
 void AddGroupNodes(const Serving& serving, v1::RedisStatus& message) {
   const std::vector<GroupStanding> nodes = OwnGroup(serving);
   const GroupStanding* const active = FindActive(nodes, message.group());
+  const std::shared_ptr<const ClusterView> cluster = serving.replica->view();
   for (const GroupStanding& each : nodes) {
+    const bool is_member = absl::c_any_of(cluster->members, [&each](const MemberState& member) {
+      return member.summary.has_value() && member.summary->node_id == each.node_id;
+    });
+    if (!is_member && !each.is_fresh()) continue;
     v1::RedisGroupNode& node = *message.add_group_nodes();
     node.set_name(each.name);
     node.set_endpoint(ToString(Endpoint{each.host, each.port}));

@@ -104,6 +104,11 @@ absl::StatusOr<bool> EngineImpl::MaintainMemory() {
   const bool collects = collector_.WantsMerge(sorted_log_.view().runs->file_bytes(), slack_);
   // A merge of some runs keeps the collected keys, for which the headroom has no space.
   const size_t tier_count = collects && IsShortOfSpace() ? 0 : RunsToMerge(run_bytes);
+  // Each checkpoint takes of the headroom, and only a merge gives that back.
+  const bool needs_room =
+      options_.reserve_segments != 0 && run_bytes.size() > 1 && CheckpointIsDue(stats) &&
+      fs_->FreeBytes(directory_) < CollectionBytes(KeyCount(stats, sorted_log_), options_);
+  if (may_merge && needs_room) return merge(run_bytes.size());
   if (may_merge && tier_count != 0) return merge(tier_count);
   if (may_merge && collects) return merge(run_bytes.size());
   if (CheckpointIsDue(stats) && run_bytes.size() < kRunsMax) {

@@ -126,6 +126,34 @@ class GroupTest(ports.TestCase):
     self.assertIn("no --redis-group", outsider.slipctl("failover").error)
     self.assertIn("no standby n3", active.slipctl("failover", "--to=n3").error)
 
+  def test_the_earlier_node_closes_a_late_client_without_an_error(self):
+    active, _, _ = self.start_group()
+    self.assertEqual(active.slipctl("failover").code, 0)
+    late = self.connect(active)
+    self.assertEqual(late("incr", "serial:a"), 1)
+    self.assertRaises(EOFError, late.pipeline, "get a", "incr serial:a")
+    self.assertEqual(self.connect(active)("get", "serial:a"), b"1")
+
+  def test_a_sentinel_waits_for_the_takeover_after_a_quick_restart(self):
+    active, standby, _ = self.start_group()
+    active.kill()
+    active.start()
+    for node in (active, standby):
+      self.assertEqual(self.connect(node)("sentinel", "get-master-addr-by-name", "shop")[0],
+                       b"127.0.0.1")
+
+  def test_the_active_node_hands_over_before_it_is_removed(self):
+    active, standby, outsider = self.start_group()
+    done = outsider.slipctl("member", "remove", active.name, "--yes")
+    self.assertEqual(done.code, 0, done)
+    self.assertIn(f"{active.name} has handed its Redis clients over", done.error)
+    self.assertEqual(self.connect(standby)("role")[0], b"master")
+
+  def test_an_empty_node_that_is_to_join_is_no_master(self):
+    absent, = harness.free_ports(1)
+    node = self.start(*GROUP, f"--join=127.0.0.1:{absent}")
+    self.assertEqual(self.connect(node)("role")[0], b"slave")
+
   def test_a_successor_takes_no_collection_for_a_shared_one(self):
     active, standby, _ = self.start_group()
     self.connect(active)("sadd", "tag", 1)

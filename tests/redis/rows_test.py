@@ -73,6 +73,10 @@ class RowsTest(ports.TestCase):
     self.assertRegex(self.redis("sunionstore", "all", *range(10)), "ANSWER_SIZE")
     self.assertEqual(len(self.redis("sunion", 0, 1)), 140_000)
 
+  def test_the_keys_of_a_command_count_too(self):
+    self.assertEqual(self.redis("del", *range(100_000)), 0)
+    self.assertRegex(self.redis("exists", *range(250_000)), "ANSWER_SIZE")
+
 
 if __name__ == "__main__":
   harness.main()

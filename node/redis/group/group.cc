@@ -21,7 +21,7 @@ using gossip::GroupStanding;
 constexpr int kBeatsPerOtherCall = 3;
 constexpr int kBeatsPerCallTimeout = 4;
 constexpr size_t kGroupCallsMax = 8;  // Under way to one member.
-constexpr absl::Duration kClientsLag = absl::Seconds(30);
+constexpr absl::Duration kClientsLag = absl::Seconds(10);
 
 Ability AbilityOf(std::vector<gossip::Condition> conditions) {
   using gossip::Duty;
@@ -31,6 +31,17 @@ Ability AbilityOf(std::vector<gossip::Condition> conditions) {
   if (!fitness.Can(Duty::kWrite)) return Ability::kReadOnly;
   return gossip::CanRelieve(fitness.conditions, Duty::kTakePinnedClients) ? Ability::kFull
                                                                           : Ability::kImpaired;
+}
+
+// Whether the node has yet to be filled, and has nobody to read from. Its clients would find no
+// keys, and their writes would replace the cluster's.
+bool LacksTheData(const ClusterView& cluster, const Replica& replica) {
+  const bool is_new = cluster.epoch.number == 0;
+  if (is_new && !replica.options().join.empty()) return true;
+  return (is_new || cluster.epoch.phase == MemberPhase::kTransferring) && replica.has_peers() &&
+         absl::c_none_of(cluster.members, [](const MemberState& member) {
+           return !member.self && member.reachable;
+         });
 }
 
 // Whether the others should not wait for the next beat.
@@ -97,6 +108,8 @@ gossip::Election::Outlook Group::LookAround(const ClusterView& cluster, absl::Du
   std::erase_if(outlook.mates, [&own](const GroupStanding& each) {
     return each.group != own.group || each.node_id == own.node_id;
   });
+  if (!own.is_active() && LacksTheData(cluster, *parts_.service->replica))
+    outlook.ability = Ability::kNone;
   // That is no cause for a handover, as it passes by itself.
   if (!own.is_active() && (!cluster.awaited.empty() || parts_.service->Read().reads_through()))
     outlook.ability = std::min(outlook.ability, Ability::kImpaired);
