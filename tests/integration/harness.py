@@ -184,14 +184,14 @@ class Daemon:
     self.endpoint = listen
     self.ready_line = ""
     self._peers = peers
-    self._flags = flags
+    self.flags = flags
     self._descriptor_count_max = descriptor_count_max
     self._variables = variables or {}
     self._process = None
 
   def _command(self) -> List[str]:
     command = [SLIPSTREAMD, f"--listen={self.endpoint}", f"--data-dir={self.directory}",
-               f"--node-name={self.name}", *self._flags]
+               f"--node-name={self.name}", *self.flags]
     if self._peers:
       command.append(f"--peers={self._peers}")
     if self._descriptor_count_max:

@@ -154,6 +154,18 @@ class SentinelTest(nodes.TestCase):
         self.assertLessEqual(len(repeated), 0 if accident == self.stop else 1, (name, repeated))
     self.assertNotIn("handshake", self.nodes[0].log())
 
+  def test_haproxy_stays_with_its_node_when_a_standby_is_cut_off_from_its_peers(self):
+    first, second, _ = self.nodes
+    self.assertEqual(second.slipctl("failover", "--to=n2").code, 0)
+    self.await_counting()
+    counts = self.counters["PHP's sessions"].counts
+    begin = len(counts)
+    self.network.drop_packets(network.both_ways([0], [1, 2]))
+    cluster.wait_until_none(lambda: not any(each.is_self and each.is_active
+                                            for each in first.report().redis.group_nodes))
+    self.await_counting()
+    self.assertEqual(counts[begin:], sorted(set(counts[begin:])))
+
 
 if __name__ == "__main__":
   network.become_router()

@@ -415,7 +415,9 @@ class PasswordTest(ports.TestCase):
   def test_no_command_reaches_a_foreign_key(self):
     self.node.put(b"redis/0/foreign", b"secret")
     root = self.node.roots().nodes[0].root
-    for name in set(self.redis("command", "list")) - {b"quit", b"reset", b"multi"}:
+    # Subscriptions name no key, and give a reply for each of their words.
+    names = {name for name in self.redis("command", "list") if not name.endswith(b"subscribe")}
+    for name in names - {b"quit", b"reset", b"multi"}:
       for rest in ("", "*", "0", "foreign", "foreign 1", "foreign 0 -1", "shown:a foreign",
                    "shown:a 1", "foreign session:a", "1 foreign"):
         told = repr(self.redis(name, *rest.split()))

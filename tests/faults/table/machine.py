@@ -218,13 +218,13 @@ class Machine(cluster.SecureNode):
 
   def boot(self, *flags: str):
     """Starts the daemon, with `flags` for this once. It may refuse to, and leave last words."""
-    usual, self._flags = self._flags, (*self._flags, *flags)
+    usual, self.flags = self.flags, (*self.flags, *flags)
     try:
       self.start()
       self.last_words = ""
     except harness.StartError as error:
       self.last_words = error.error.strip().rpartition("\n")[2]
-    self._flags = usual
+    self.flags = usual
 
   def new_channel(self) -> grpc.Channel:
     """Returns a channel with a connection of its own."""
