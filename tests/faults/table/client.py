@@ -22,6 +22,8 @@ SESSIONS = b"redis/0/session:"
 # How long a client waits at a machine that is frozen, or has let it wait.
 SILENT_SECONDS = 0.2
 _DATABASE = b"redis/0/"
+# After so long a client of a Sentinel gives the active node up, and asks again.
+_GROUP_SECONDS = 5
 _HANDSHAKE_SECONDS = 2
 _serial_numbers = itertools.count()
 
@@ -242,12 +244,13 @@ class Client:
         address = sentinel("sentinel", "get-master-addr-by-name", GROUP)
       if isinstance(address, str):
         raise Refusal(f"{self.machine} says as a Sentinel: {address}")
-      return ports.Client(b":".join(address).decode(), self._tls, seconds)
+      return ports.Client(b":".join(address).decode(), self._tls, _GROUP_SECONDS)
     return ports.Client(endpoint, self._tls)
 
   def _redis(self, commands: Iterable[tuple]) -> list:
     with self._connection("Redis", self._connect_by_redis) as connection:
-      connection.socket.settimeout(self.patience_seconds)
+      seconds_max = _GROUP_SECONDS if GROUP_FLAG in self.machine.flags else math.inf
+      connection.socket.settimeout(min(self.patience_seconds, seconds_max))
       replies = connection.pipeline(*commands)
     for reply in replies:
       if isinstance(reply, str) and reply.startswith("-"):
