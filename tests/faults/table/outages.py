@@ -67,8 +67,19 @@ def hanging_disk(site: Site, workload: Workload) -> Iterator[Strike]:
 @needs(flags=_BY_PREAD)
 def passing_read_errors(site: Site, workload: Workload) -> Iterator[Strike]:
   """Half of each file cannot be read for a while. The keys must return without any command."""
+  restarted = set()
+
+  def missing_keys() -> str:
+    # A node that cannot read its Sorted Log leaves, and its service manager starts it again.
+    for machine in set(site.struck) - restarted:
+      if "the next start builds it from the log" in machine.log():
+        wait_until_none(lambda: machine.is_running, SECONDS_MAX)
+        machine.boot()
+        restarted.add(machine)
+    return workload.broken_copies(site.struck, (workload.bulk_prefix,))
+
   def sound_keys_return(seconds: float):
-    wait_until_none(lambda: workload.broken_copies(site.struck, (workload.bulk_prefix,)), seconds)
+    wait_until_none(missing_keys, seconds)
 
   def an_export_is_complete(seconds: float):
     wait_until_none(lambda: Commands(site, workload).export(site.struck[0]), seconds)
@@ -85,9 +96,6 @@ def passing_read_errors(site: Site, workload: Workload) -> Iterator[Strike]:
                over=[sound_keys_return, an_export_is_complete])
   for machine in site.struck:
     machine.disk.set_striped(False)
-    # A node that cannot read its Sorted Log leaves, and its service manager starts it again.
-    if not machine.is_running and "the next start builds it from the log" in machine.log():
-      machine.boot()
 
 
 @contextlib.contextmanager

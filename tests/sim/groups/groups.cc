@@ -183,7 +183,7 @@ class Groups {
     world_.scheduler.After(kClientTimeout, [go_on] { go_on(false); });
     ports_[target_]->Send("INCR count", [this, go_on, call, node = target_](const auto& reply) {
       uint64_t count = 0;
-      const bool is_served = absl::SimpleAtoi(reply.substr(1), &count);
+      const bool is_served = !reply.empty() && absl::SimpleAtoi(reply.substr(1), &count);
       if (is_served && call == call_count_) NoteServed(node, count);
       go_on(is_served);
     });
