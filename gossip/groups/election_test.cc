@@ -92,7 +92,7 @@ TEST_F(ElectionTest, ANodeThatSendsClientsAwayNeverTakesOver) {
 TEST_F(ElectionTest, AGroupOfOneWaitsOnlyUntilAllMembersHaveAnswered) {
   outlook_ = {.ability = Ability::kFull};
   Advance();
-  EXPECT_EQ(door(), Door::kShut);
+  EXPECT_EQ(door(), Door::kHolding);
   outlook_.has_heard_all = true;
   Advance();
   EXPECT_EQ(election_.DoorAt(now_ + absl::Hours(1)), Door::kOpen);
@@ -101,7 +101,7 @@ TEST_F(ElectionTest, AGroupOfOneWaitsOnlyUntilAllMembersHaveAnswered) {
 TEST_F(ElectionTest, ATakeoverWaitsForWhatAMemberHadThenButNotForItsLaterWrites) {
   member_has_ = kTheirs;
   Pass(kSilence + kTestBeat);
-  EXPECT_EQ(door(), Door::kShut);
+  EXPECT_EQ(door(), Door::kHolding);
   EXPECT_TRUE(election_.wanted().Covers(kTheirs));
   ledger_.Raise(kTheirs);
   ++member_has_.hlc;
@@ -207,7 +207,7 @@ TEST_F(ElectionTest, ANodeThatHasStoodStillAcknowledgesNothingEvenBeforeItsNextS
   EXPECT_EQ(door(), Door::kHolding);
   EXPECT_FALSE(election_.Acknowledge(own().reign, kOurs, now_));
   Advance();
-  EXPECT_EQ(door(), Door::kShut);
+  EXPECT_EQ(door(), Door::kHolding);
 }
 
 TEST_F(ElectionTest, OfTwoActiveNodesThatWithMoreWritesStaysAndTellsOfIt) {
