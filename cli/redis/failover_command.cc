@@ -55,15 +55,21 @@ absl::StatusOr<v1::StatusResponse> HandOver(Client& client, const std::string& s
 
 void MoveRedisClientsAway(const v1::ChangeMembersResponse::Seat& seat, Client& client,
                           Session& session) {
-  // A node that cannot be asked is gone, or known to the members by another address.
-  Nodes nodes = session.nodes;
-  nodes.endpoints = {seat.endpoint()};
-  const std::unique_ptr<Client> own =
-      seat.ready() ? Client::Connect(nodes, session.timeout).value_or(nullptr) : nullptr;
-  Client& asked = own != nullptr ? *own : client;
-  const v1::RedisGroupNode active = ActiveNodeOf(asked.Status().value_or(v1::StatusResponse()));
-  if (own != nullptr ? !active.is_self() : active.name() != seat.name()) return;
-  const absl::Status moved = HandOver(asked, "", kFailoverTimeout).status();
+  if (!seat.ready()) return;
+  // A failed call must not move `client` to another node.
+  const auto connect = [&session](const std::string& endpoint) {
+    Nodes nodes = session.nodes;
+    nodes.endpoints = {endpoint};
+    return Client::Connect(nodes, session.timeout).value_or(nullptr);
+  };
+  std::unique_ptr<Client> asked = connect(seat.endpoint());
+  // The members may know the node by an address that does not lead to it from here.
+  const bool is_itself = asked != nullptr;
+  if (!is_itself) asked = connect(client.endpoint());
+  if (asked == nullptr) return;
+  const v1::RedisGroupNode active = ActiveNodeOf(asked->Status().value_or(v1::StatusResponse()));
+  if (is_itself ? !active.is_self() : active.name() != seat.name()) return;
+  const absl::Status moved = HandOver(*asked, "", kFailoverTimeout).status();
   session.error << "slipctl: " << (moved.ok() ? "" : "warning: ") << Escape(seat.name())
                 << (moved.ok()
                         ? " has handed its Redis clients over"
