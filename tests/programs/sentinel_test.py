@@ -58,6 +58,9 @@ class SentinelTest(nodes.TestCase):
     super().setUp()
     self.network = network.Network(4)
     self.addCleanup(self.network.close)
+    # Sockets that were cut off keep their namespace, and so its link, beyond the test.
+    for number in range(1, 5):
+      self.addCleanup(subprocess.run, ["ip", "link", "delete", f"host{number}"], check=True)
     *self.hosts, self.application = self.network.hosts
     self.cert("init")
     self.cert("client", "admin", "--role=admin", f"--out={self.path('admin')}")
