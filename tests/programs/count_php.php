@@ -26,9 +26,10 @@ function count_in_session(string $password): int
     return $count;
 }
 
-// PHP only warns of a session that it cannot read or save. What a library silences stays silent.
+// PHP only warns of a session that it cannot read or save. Predis deals with its own warnings.
 set_error_handler(
-    fn ($level, $text) => error_reporting() & $level ? throw new ErrorException($text) : true,
+    fn ($level, $text) => $argv[1] === 'sessions' && error_reporting() & $level
+        ? throw new ErrorException($text) : true,
     E_WARNING
 );
 while (true) {
