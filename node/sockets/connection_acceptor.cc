@@ -96,12 +96,15 @@ void ConnectionAcceptor::Start(Take take) {
   thread_ = std::thread([this] { Run(); });
 }
 
+void ConnectionAcceptor::Pause() {
+  if (!thread_.joinable()) return;
+  const uint64_t one = 1;
+  SLIP_CHECK(write(stop_fd_, &one, sizeof(one)) == sizeof(one));
+  thread_.join();
+}
+
 void ConnectionAcceptor::Stop() {
-  if (thread_.joinable()) {
-    const uint64_t one = 1;
-    SLIP_CHECK(write(stop_fd_, &one, sizeof(one)) == sizeof(one));
-    thread_.join();
-  }
+  Pause();
   sockets_.reset();
 }
 

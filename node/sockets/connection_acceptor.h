@@ -52,7 +52,7 @@ void RaiseDescriptorLimit();
 // quarter, 1,024 at most, is kept for the log's files and for peers.
 int DescriptorsForConnections(uint64_t limit);
 
-// Thread-safe but for Start and Stop.
+// Thread-safe but for Start, Pause and Stop.
 class ConnectionAcceptor {
  public:
   // Is handed a connection, which is non-blocking, and has to close it.
@@ -65,7 +65,9 @@ class ConnectionAcceptor {
 
   // Starts the thread, which calls `take`.
   void Start(Take take);
-  // Ends it and stops listening. May be called again, and without Start.
+  // Ends it. New connections then wait in the system's queue.
+  void Pause();
+  // Also stops listening. May be called again, and without Start.
   void Stop();
 
   // For new connections, as ConnectionOptions::descriptor_count_max.
@@ -112,7 +114,7 @@ class ConnectionAcceptor {
   const uint16_t port_;
   const int stop_fd_;
   absl::optional<ListenSockets> sockets_;  // None: stopped.
-  std::thread thread_;                     // Made by Start, joined by Stop.
+  std::thread thread_;                     // Made by Start, joined by Pause.
   mutable absl::Mutex mutex_;
   std::deque<std::string> expected_hosts_ ABSL_GUARDED_BY(mutex_);
   // Of the thread alone.

@@ -11,7 +11,6 @@ namespace {
 
 constexpr absl::Duration kStrangerLookPeriod = absl::Seconds(1);
 constexpr absl::Duration kQuietTime = absl::Milliseconds(100);
-constexpr absl::Duration kDismissTimeMax = absl::Seconds(1);
 // For the replies that are on their way when the node leaves.
 constexpr absl::Duration kLastRepliesTime = absl::Seconds(3);
 
@@ -53,16 +52,15 @@ void ClientLoop::ForEach(std::function<void(Connection&)> visit) {
   });
 }
 
-void ClientLoop::Dismiss() {
-  events_.Post([this] {
+void ClientLoop::Dismiss(absl::Duration time_max) {
+  events_.Post([this, time_max] {
     if (connections_.empty()) return events_.End();
-    drain_timer_.emplace(events_.base(), kQuietTime,
-                         [this, deadline = SteadyNow() + kDismissTimeMax] {
-                           const bool is_late = SteadyNow() >= deadline;
-                           for (auto& [id, connection] : connections_)
-                             is_late ? connection.Drain() : connection.DrainIfQuiet();
-                           if (is_late) NoteReadsNoMore();
-                         });
+    drain_timer_.emplace(events_.base(), kQuietTime, [this, deadline = SteadyNow() + time_max] {
+      const bool is_late = SteadyNow() >= deadline;
+      for (auto& [id, connection] : connections_)
+        is_late ? connection.Drain() : connection.DrainIfQuiet();
+      if (is_late) NoteReadsNoMore();
+    });
     abort_timer_.emplace(events_.base(), kLastRepliesTime, [this] {
       for (auto& [id, connection] : connections_) connection.Abort();
     });

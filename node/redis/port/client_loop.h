@@ -43,8 +43,9 @@ class ClientLoop {
   // Runs `visit` for each connection, on the loop's thread. Not after Dismiss.
   void ForEach(std::function<void(Connection&)> visit);
 
-  // Begins to close the connections, as Port::Dismiss tells. The thread ends with the last one.
-  void Dismiss();
+  // Begins to close the connections, as Port::Dismiss tells. A busy one is served for about
+  // `time_max`. The thread ends with the last one.
+  void Dismiss(absl::Duration time_max);
   void AwaitLastRead() const { reads_no_more_.WaitForNotification(); }
   void Join() { thread_.join(); }
 

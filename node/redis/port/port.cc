@@ -27,6 +27,7 @@
 namespace slipstream::node::redis {
 namespace {
 
+constexpr absl::Duration kDismissTimeMax = absl::Seconds(1);
 constexpr absl::Duration kHandOverTimeMax = absl::Seconds(2);
 // So that one slow script does not hold up all others.
 constexpr size_t kScriptThreadsMin = 2;
@@ -89,8 +90,16 @@ class Port::Threads {
     absl::c_min_element(loops_, has_fewer)->Take(transport, socket_fd);
   }
 
-  void Dismiss() {
-    for (ClientLoop& loop : loops_) loop.Dismiss();
+  // Whether the node has no group, and a balancer may lead its clients to the active node of one.
+  bool YieldsToGroup() const {
+    return !group_.has_value() &&
+           absl::c_any_of(shared().standings(), [](const gossip::GroupStanding& each) {
+             return each.is_fresh() && each.is_active();
+           });
+  }
+
+  void Dismiss(absl::Duration time_max) {
+    for (ClientLoop& loop : loops_) loop.Dismiss(time_max);
     for (ClientLoop& loop : loops_) loop.AwaitLastRead();
   }
 
@@ -199,8 +208,9 @@ Port::~Port() { Stop(); }
 void Port::Dismiss() {
   if (std::exchange(is_dismissed_, true)) return;
   threads_->Resign();
-  for (const auto& acceptor : acceptors_) acceptor->Stop();
-  threads_->Dismiss();
+  const bool yields = threads_->YieldsToGroup();
+  for (const auto& acceptor : acceptors_) yields ? acceptor->Pause() : acceptor->Stop();
+  threads_->Dismiss(yields ? absl::ZeroDuration() : kDismissTimeMax);
 }
 
 void Port::Stop() {
@@ -208,6 +218,7 @@ void Port::Stop() {
   Dismiss();
   threads_->Join();
   keeps_last_writes_ = !threads_->HandOver();
+  for (const auto& acceptor : acceptors_) acceptor->Stop();
 }
 
 bool Port::RefreshUsers() {

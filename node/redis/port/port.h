@@ -45,6 +45,9 @@ class Port {
   // Hands over to a standby, if the node is the active one of a group. Then it takes no more
   // connections, and serves the open ones for a moment, so that most can be closed
   // between two commands. Clients notice that, and connect again. Then it reads no more.
+  //
+  // A node without a group cannot hand over to the active node of one, and its first refused
+  // connection would send the clients there. So beside a group it listens until Stop is done.
   void Dismiss();
   // Also waits for the commands under way, and briefly until the members have their writes. Both
   // may be called again.
