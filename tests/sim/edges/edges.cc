@@ -425,7 +425,7 @@ class EdgesRun final : Shop {
     edge.Record("damage", edge.replica().Get(key, edge.Now()).ok(), 0, key);
   }
 
-  // For so long that the edge drops and collects what seems to have expired.
+  // For so long that the edge could drop and collect what seems to have expired.
   void SetClockAhead() {
     NodeHost& edge = *hosts_[kUploader];
     judge_.OnLoss();
@@ -523,6 +523,9 @@ class EdgesRun final : Shop {
           const Content at_hub = LongLivedContent(*node, report.mirrored.range(), world_);
           if (const absl::optional<std::string> key = FindDifference(own, at_hub, report))
             return absl::StrCat(subject, " differs from the hub in ", *key);
+          // A history has keys that have expired at the edge.
+          if (at_hub != LongLivedContent(*hosts_[0], report.mirrored.range(), world_))
+            return subject + " differs among the nodes of the hub";
         }
       }
     }
