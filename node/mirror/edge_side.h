@@ -72,6 +72,8 @@ class EdgeSide : public MirrorSide {
                           Reply<Writes> reply) = 0;
   // Of each range the last call counts.
   virtual void SetHold(const storage::ListRange& range, const Hold& hold) = 0;
+  // As FloorKeeper::LimitExpiry, but a disk that is nearly full goes by the node's own clock.
+  virtual void LimitExpiry(absl::Time passed) = 0;
 
   virtual Facts facts() const = 0;
   // Those of `range` whose names are known.

@@ -60,7 +60,7 @@ void Fence::PairWith(const Generation& generation, Executor::Task then) {
 Pairing Fence::PairingWith(const Generation& generation) const {
   return {.anchor = {mirrored_.direction, anchor_.id, generation, state_.keeps},
           .cluster_id = cluster_id_,
-          .agreed_at_ms = state_.progress.agreed_at_ms(),
+          .agreed_at_ms = state_.agreed_at_ms(),
           .copied_hlc = state_.copied,
           .stage = state_.stage,
           .is_suspect = state_.is_suspect,

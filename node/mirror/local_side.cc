@@ -94,6 +94,11 @@ base::Hlc PublishedHlc(Replica& replica) {
   return last;
 }
 
+bool IsPressed(ReplicaStore& store) {
+  return store.disk().troubles().is_disk_nearly_full ||
+         store.disk().state() == gossip::DiskState::kFull;
+}
+
 }  // namespace
 
 LocalSide::~LocalSide() {
@@ -282,9 +287,12 @@ void LocalSide::ListWrites(const storage::ListRange& range, base::Hlc after, Rep
 void LocalSide::SetHold(const storage::ListRange& range, const Hold& hold) {
   ReplicaStore& store = service_->replica->store();
   store.floors().Hold(range.first, hold.tombstones_after);
-  const bool is_pressed = store.disk().troubles().is_disk_nearly_full ||
-                          store.disk().state() == gossip::DiskState::kFull;
-  store.SpareExpired(range, is_pressed && !hold.is_firm ? ~base::Hlc{0} : hold.values_after);
+  store.SpareExpired(range, IsPressed(store) && !hold.is_firm ? ~base::Hlc{0} : hold.values_after);
+}
+
+void LocalSide::LimitExpiry(absl::Time passed) {
+  ReplicaStore& store = service_->replica->store();
+  store.floors().LimitExpiry(IsPressed(store) ? service_->host->Now() : passed);
 }
 
 EdgeSide::Facts LocalSide::facts() const {

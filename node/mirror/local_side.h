@@ -39,6 +39,7 @@ class LocalSide final : public EdgeSide {
   void ReadRecords(std::vector<std::string> keys, Reply<std::vector<KeyRecord>> reply) override;
   void ListWrites(const storage::ListRange& range, base::Hlc after, Reply<Writes> reply) override;
   void SetHold(const storage::ListRange& range, const Hold& hold) override;
+  void LimitExpiry(absl::Time passed) override;
   Facts facts() const override;
   std::vector<std::string> DamagedKeys(const storage::ListRange& range) const override;
 

@@ -116,6 +116,7 @@ void Mirror::Recall(const absl::StatusOr<std::vector<MaybeContent>>& read) {
   const Pairing pairing = found.value_or(Pairing());
   if (pairing.agreed_at_ms != 0)
     state_.progress.agreed_at = absl::FromUnixMillis(static_cast<int64_t>(pairing.agreed_at_ms));
+  state_.hub_time = state_.progress.agreed_at;
   state_.stage = pairing.stage;
   using Read = absl::StatusOr<absl::optional<Pairing>>;
   state_.Cover(CoverageOf(mirrored().direction, read.ok() ? Read(found) : Read(read.status())));
@@ -171,6 +172,7 @@ void Mirror::Tick() {
 }
 
 void Mirror::SetHold() {
+  if (state_.hub_time.has_value()) edge_->LimitExpiry(*state_.hub_time);
   if (!mirrored().uploads()) return;
   edge_->SetHold(
       mirrored().range(),

@@ -64,6 +64,10 @@ void MirrorRun::WatchHub() {
   const auto take = [this, last_moment = std::make_shared<base::Hlc>(0)](MirrorSide::News news) {
     silence_.NoteLife();
     if (news.fell_behind) WatchHub();
+    if (news.moment != 0) {
+      state_.hub_time = base::TimeFromHlc(news.moment) + state_.options.clock_skew_max;
+      edge_->LimitExpiry(*state_.hub_time);
+    }
     // A hub node whose clock is set back shows keys again that had expired, and tells of none.
     const bool is_set_back =
         news.moment != 0 && base::TimeFromHlc(std::exchange(*last_moment, news.moment)) >

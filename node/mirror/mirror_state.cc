@@ -1,5 +1,6 @@
 #include "node/mirror/mirror_state.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "node/mirror/state/run_state.h"
@@ -9,6 +10,11 @@ namespace slipstream::node {
 void MirrorState::Take(const RunEvent& event) {
   run = Next(run, event);
   Cover(Next(coverage, event));
+}
+
+uint64_t MirrorState::agreed_at_ms() const {
+  if (!hub_time.has_value()) return progress.agreed_at_ms();
+  return std::min<uint64_t>(progress.agreed_at_ms(), absl::ToUnixMillis(*hub_time));
 }
 
 void MirrorState::Cover(Coverage next) {

@@ -128,6 +128,8 @@ struct MirrorState {
   // These two alone change `run` and `coverage`. They tell the host if the gaps are new.
   void Take(const RunEvent& event);
   void Cover(Coverage next);
+  // As that of `progress`, but no later than `hub_time`.
+  uint64_t agreed_at_ms() const;
   MirrorPhase phase() const { return PhaseOf(run); }
   GapCause gap_cause() const {
     return coverage.kind == Coverage::Kind::kLost ? GapCause::kLostRecords : GapCause::kNotCopied;
@@ -140,6 +142,8 @@ struct MirrorState {
   RunState run = {};
   Coverage coverage = {};
   MirrorProgress progress = {};
+  // The hub's clock as last heard, with the skew that a clock may have.
+  absl::optional<absl::Time> hub_time = {};
   absl::optional<ResumeOrder> resume = {};
   absl::Status resume_error = {};             // Why the last one was given up,
   MergeQuestions questions = {};              // and what it has left open.

@@ -57,7 +57,7 @@ FloorKeeper::FloorKeeper(const Parts& parts, absl::Duration grace)
 absl::StatusOr<bool> FloorKeeper::Step(absl::Duration steady, absl::Time wall) {
   absl::MutexLock lock(&step_mutex_);
   if (is_sweeping_) is_sweeping_ = parts_.engine->stats().swept_floor != parts_.engine->floor();
-  TakeReading(steady, wall);
+  TakeReading(steady, Limited(steady, wall));
   if (steady < next_try_) return false;
   if (!survey_.has_value()) BeginSurvey(steady);
   if (!survey_.has_value()) return false;
@@ -74,6 +74,18 @@ absl::StatusOr<bool> FloorKeeper::Step(absl::Duration steady, absl::Time wall) {
   if (survey.is_needed && IsAllowed(survey.floor) && !Raise(survey.floor).ok())
     next_try_ = steady + kRetryPause;
   return false;
+}
+
+void FloorKeeper::LimitExpiry(absl::Time passed) {
+  absl::MutexLock lock(&mutex_);
+  passed_ = std::max(passed_, passed);
+}
+
+absl::Time FloorKeeper::Limited(absl::Duration steady, absl::Time wall) {
+  absl::MutexLock lock(&mutex_);
+  if (passed_ == absl::InfinitePast()) return wall;
+  limit_origin_ = std::max(limit_origin_, passed_ - steady);
+  return std::min(wall, limit_origin_ + steady);
 }
 
 void FloorKeeper::TakeReading(absl::Duration steady, absl::Time wall) {

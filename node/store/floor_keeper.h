@@ -68,6 +68,9 @@ class FloorKeeper {
   void Want(base::Hlc hlc) { wanted_hlc_ = hlc; }
   // Lets the node offer no floor above `hlc`. Of each `holder` the last call counts.
   void Hold(const std::string& holder, base::Hlc hlc) ABSL_LOCKS_EXCLUDED(mutex_);
+  // The real time is `passed` or later, by a better clock than the node's. From the first call on,
+  // the node forgets only what has expired by that time, and by the time that it has run since.
+  void LimitExpiry(absl::Time passed) ABSL_LOCKS_EXCLUDED(mutex_);
   // Some peer has this node's writes up to `hlc`.
   void NoteConfirmed(base::Hlc hlc) { confirmed_ = std::max(confirmed_.load(), hlc); }
   // Runs `enter`, which takes the node into another cluster, and forgets what it had vouched for.
@@ -109,6 +112,8 @@ class FloorKeeper {
     std::vector<base::KeyId> unconfirmed = {};  // Own deletes that are yet to be set aside.
   };
 
+  // Returns `wall`, or the limit for expiry if that is earlier.
+  absl::Time Limited(absl::Duration steady, absl::Time wall) ABSL_LOCKS_EXCLUDED(mutex_);
   void TakeReading(absl::Duration steady, absl::Time wall)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
   absl::Status SaveLocked(const gossip::Token& deletes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(step_mutex_);
@@ -145,6 +150,9 @@ class FloorKeeper {
   gossip::Floor permitted_ ABSL_GUARDED_BY(mutex_);
   gossip::Floor offer_ ABSL_GUARDED_BY(mutex_);
   gossip::Floor prompt_offer_ ABSL_GUARDED_BY(mutex_);
+  absl::Time passed_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
+  // The limit for expiry, less the steady time.
+  absl::Time limit_origin_ ABSL_GUARDED_BY(mutex_) = absl::InfinitePast();
   std::map<std::string, base::Hlc> holds_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -15,6 +15,7 @@ import grpc
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from edges import (SECONDS_MAX, cluster, harness, kv, mirror_of, put_all, values,  # noqa: E402
                    wait_for_problem, wait_until_none)
+import clocks  # noqa: E402
 from pair import CLOCK_OFFSET, PREFIXES, TestCase, ask, noise  # noqa: E402
 
 
@@ -378,6 +379,32 @@ class GuardTest(TestCase):
                                       "CLOCK_OFFSET_FILE": self.path("clock")})
     wait_for_problem(edge, b"shop/", "s apart")
     self.assertIn(b"shop/lease", values(self.hub, b"shop/"))
+
+
+class ClockTest(TestCase):
+
+  def test_an_edge_forgets_nothing_that_has_expired_only_by_its_own_clock(self):
+    edge = cluster.Node(self.path("edge"), name="edge",
+                        flags=(f"--hub={self.hub_address}", *PREFIXES, *clocks.EAGER))
+    self.addCleanup(edge.discard)
+    clocks.set_clock(edge, 0)
+    edge.start()
+    # The brief ones show when the edge has acted on its clock.
+    lasting, brief = {}, {}
+    for number in range(600):
+      keys, seconds = (brief, 50) if number % 3 else (lasting, clocks.HOUR)
+      key = b"config/%d" % number
+      keys[key] = os.urandom(16 << 10)
+      self.hub.put(key, keys[key], ttl={"seconds": seconds})
+    self.assert_mirrored(edge, self.hub)
+    clocks.set_clock(edge, 2 * clocks.HOUR)
+    wait_for_problem(edge, b"shop/", "s apart")
+    self.hub.stop()
+    edge.stop()
+    edge.start()
+    clocks.wait_until_dropped(edge, brief)
+    clocks.set_clock_right(edge)
+    self.assertEqual(clocks.count_missing(edge, lasting), 0)
 
 
 if __name__ == "__main__":

@@ -65,6 +65,7 @@ class MemorySide : public EdgeSide {
     reply(Writes());
   }
   void SetHold(const storage::ListRange&, const Hold&) override {}
+  void LimitExpiry(absl::Time) override {}
   Facts facts() const override { return {}; }
   std::vector<std::string> DamagedKeys(const storage::ListRange&) const override { return {}; }
 
