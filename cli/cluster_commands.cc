@@ -227,6 +227,8 @@ absl::StatusOr<ExitCode> ClusterCommands::Status(Session& session) const {
     if (offers.ok()) answers.replaced_counts = offers->replaced_counts;
     if (!offers.ok()) answers.fleet = offers.status();
   }
+  if (answers.fleet.ok() && answers.status.key_index_share() == 1 && node::SteadyNow() < deadline)
+    answers.rollouts = client->ListRollouts("");
   session.out << HealthText(Examine(answers), session.colors) << "\n"
               << StatusTable(answers.status, detail());
   return ExitCode::kOk;

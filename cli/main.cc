@@ -13,6 +13,7 @@
 #include "cli/diff_command.h"
 #include "cli/export_command.h"
 #include "cli/folder/apply_command.h"
+#include "cli/folder/rollout_command.h"
 #include "cli/folder/sync_command.h"
 #include "cli/import_command.h"
 #include "cli/inspect_command.h"
@@ -56,6 +57,7 @@ int main(int argc, char** argv) {
   slipstream::cli::LockCommand lock_command;
   slipstream::cli::ApplyCommand apply_command;
   slipstream::cli::SyncCommand sync_command;
+  slipstream::cli::RolloutCommand rollout_command;
   slipstream::cli::ClusterCommands cluster_commands;
   slipstream::cli::MemberCommand member_command;
   slipstream::cli::FailoverCommand failover_command;
@@ -79,6 +81,7 @@ int main(int argc, char** argv) {
   lock_command.Register(line);
   apply_command.Register(line);
   sync_command.Register(line);
+  rollout_command.Register(line);
   cluster_commands.Register(line);
   member_command.Register(line);
   failover_command.Register(line);

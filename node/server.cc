@@ -107,6 +107,18 @@ ConnectionAcceptor::Take AddHandOver(grpc::ServerBuilder& builder,
       };
 }
 
+absl::StatusOr<ListenSockets> OpenPort(const Endpoint& listen) {
+  SLIP_ASSIGN_OR_RETURN(const std::vector<SocketAddress> addresses, Resolve(listen));
+  return ListenSockets::Open(listen, addresses);
+}
+
+absl::StatusOr<ListenSockets> OpenSockets(const ServerOptions& options) {
+  SLIP_ASSIGN_OR_RETURN(ListenSockets sockets,
+                        options.has_port ? OpenPort(options.listen) : ListenSockets());
+  if (!options.socket_path.empty()) SLIP_RETURN_IF_ERROR(sockets.AddUnix(options.socket_path));
+  return sockets;
+}
+
 // Lets the health service answer for each service by its name, as it does for the whole server.
 void AnnounceServices(grpc::Server& server) {
   // Reflection describes what is linked in, and nothing else refers to these messages.
@@ -234,16 +246,21 @@ absl::Status Server::Open(storage::FileSystem* fs) {
   return marked;
 }
 
+std::string Server::address() const {
+  return options_.has_port ? ToString(endpoint_) : "unix:" + options_.socket_path;
+}
+
 absl::Status Server::Listen() {
-  SLIP_ASSIGN_OR_RETURN(const std::vector<SocketAddress> addresses, Resolve(options_.listen));
-  SLIP_ASSIGN_OR_RETURN(ListenSockets sockets, ListenSockets::Open(options_.listen, addresses));
-  endpoint_.port = sockets.port();
-  replica_->NoteListening(ToString(endpoint_));
+  if (!options_.has_port && replica_->has_peers())
+    return absl::FailedPreconditionError("--listen: a member of a cluster needs a port");
+  SLIP_ASSIGN_OR_RETURN(ListenSockets sockets, OpenSockets(options_));
+  if (options_.has_port) endpoint_.port = sockets.port();
+  replica_->NoteListening(address());
   acceptor_ = std::make_unique<ConnectionAcceptor>(std::move(sockets), options_.connections);
   conditions_ = std::make_unique<ConditionBoard>(&serving_, maintenance_.get());
   for (Serving* const serving : {&serving_, &peer_serving_, &admin_serving_}) {
     serving->conditions = conditions_.get();
-    serving->listen_address = ToString(endpoint_);
+    serving->listen_address = address();
     serving->connections = acceptor_.get();
   }
   grpc::EnableDefaultHealthCheckService(true);
@@ -252,6 +269,13 @@ absl::Status Server::Listen() {
   ConnectionAcceptor::Take hand_over = AddHandOver(
       builder, security() == nullptr ? grpc::InsecureServerCredentials()
                                      : security()->ForServer(options_.on_client_refused));
+  if (security() != nullptr && !options_.socket_path.empty()) {
+    hand_over = [by_port = std::move(hand_over),
+                 by_socket = AddHandOver(builder, grpc::InsecureServerCredentials()),
+                 path = options_.socket_path](int connection_fd) mutable {
+      (SocketPathOf(connection_fd) == path ? by_socket : by_port)(connection_fd);
+    };
+  }
   services_.push_back(MakeKvService(&serving_));
   services_.push_back(MakeAdminService(&admin_serving_));
   push_lanes_ = std::make_unique<PushLanes>(&peer_serving_, builder);
@@ -284,8 +308,10 @@ absl::Status Server::Listen() {
 }
 
 void Server::StartMirrors(uint64_t seed) {
-  edge_ = std::make_unique<LocalEdge>(options_.edge, service_, &gaps_, options_.data_directory,
-                                      seed, security());
+  // Without its key index, the edge tells of the hosts that report anew. Its status says why.
+  fleet_->hosts().Recall().IgnoreError();
+  edge_ = std::make_unique<LocalEdge>(options_.edge, service_, &gaps_, &fleet_->hosts(),
+                                      options_.data_directory, seed, security());
   serving_.edge = admin_serving_.edge = &edge_->edge();
   // Clients wait meanwhile, as their connections are not accepted yet.
   edge_->edge().AwaitGaps(kFirstContactMax);

@@ -67,6 +67,8 @@ inline constexpr int kReceiveBytesMax = 9 << 20;
 
 struct ServerOptions {
   Endpoint listen{.host = "127.0.0.1", .port = 7400};  // Port 0: a free one.
+  bool has_port = true;                                // Else `listen` is not used.
+  std::string socket_path;  // Of a Unix socket, whose clients need no certificate; may be empty.
   std::string data_directory = "./slipstream-data";
   ReplicaOptions replica;
   EdgeOptions edge;
@@ -148,6 +150,8 @@ class Server {
 
   // The address it listens on, with the port that was chosen.
   const Endpoint& endpoint() const { return endpoint_; }
+  // That in words, or "unix:PATH" if it has no port.
+  std::string address() const;
   Replica& replica() { return *replica_; }
   // As PeerClient::SetLink.
   void SetLink(absl::string_view endpoint, Link link);

@@ -56,6 +56,8 @@ const std::map<std::string, Access>& AccessOfMethods() {
       {"slipstream.v1.AdminService.ResumeMirror", Access::kAdminister},
       {"slipstream.v1.AdminService.CheckIn", Access::kRead},
       {"slipstream.v1.AdminService.ListEdges", Access::kRead},
+      {"slipstream.v1.AdminService.ReportFolder", Access::kRead},
+      {"slipstream.v1.AdminService.ListRollouts", Access::kRead},
       {"slipstream.v1.AdminService.FailOver", Access::kAdminister},
       {"slipstream.v1.AdminService.ChangeMembers", Access::kAdminister},
       {"slipstream.v1.PeerService.ExchangeRoots", Access::kReplicate},

@@ -460,6 +460,20 @@ absl::StatusOr<v1::ListEdgesResponse> Client::ListEdges(const v1::ListEdgesReque
   return response.ok() ? response : IfEarlier(response.status(), endpoint(), kLacksMirrors);
 }
 
+absl::Status Client::ReportFolder(const v1::FolderReport& report) {
+  return connection_
+      ->AskAdmin(&v1::AdminService::Stub::ReportFolder, report, absl::InfiniteDuration())
+      .status();
+}
+
+absl::StatusOr<v1::ListRolloutsResponse> Client::ListRollouts(const std::string& prefix) {
+  v1::ListRolloutsRequest request;
+  request.set_prefix(prefix);
+  const auto response = connection_->AskAdmin(&v1::AdminService::Stub::ListRollouts, request,
+                                              absl::InfiniteDuration());
+  return response.ok() ? response : IfEarlier(response.status(), endpoint(), "knows no rollouts");
+}
+
 absl::StatusOr<v1::StatusResponse> Client::Status() {
   return connection_->AskAdmin(&v1::AdminService::Stub::Status, v1::StatusRequest(),
                                absl::InfiniteDuration());

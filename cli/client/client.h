@@ -110,6 +110,8 @@ class Client {
                                                           absl::Duration timeout);
   absl::Status ResumeMirror(const v1::ResumeMirrorRequest& request);
   absl::StatusOr<v1::ListEdgesResponse> ListEdges(const v1::ListEdgesRequest& request = {});
+  absl::Status ReportFolder(const v1::FolderReport& report);
+  absl::StatusOr<v1::ListRolloutsResponse> ListRollouts(const std::string& prefix);
 
   absl::Status FailOver(const v1::FailOverRequest& request);
 

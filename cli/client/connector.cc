@@ -14,6 +14,7 @@
 #include "cli/client/client.h"
 #include "cli/report/connection_error.h"
 #include "cli/terminal/duration.h"
+#include "cli/terminal/endpoint.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/transport_security.h"
@@ -44,6 +45,7 @@ struct Target {
 // Returns what to try for `endpoint`, in that order. gRPC 1.51 takes the addresses of a name in the
 // same order each time, so it gets them one by one from the first turn on.
 std::vector<Target> TargetsOf(const std::string& endpoint, size_t turn) {
+  if (IsUnixSocket(endpoint)) return {{.uri = endpoint, .endpoint = endpoint}};
   const std::vector<std::string> uris =
       turn == 0 ? std::vector<std::string>() : AddressesOf(endpoint);
   if (uris.size() < 2) return {{.uri = "dns:///" + endpoint, .endpoint = endpoint}};
@@ -65,6 +67,8 @@ std::shared_ptr<grpc::Channel> MakeChannel(
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   // A new channel is to make a new attempt, not to share the failure of the last.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  if (IsUnixSocket(target.endpoint))
+    return grpc::CreateCustomChannel(target.uri, grpc::InsecureChannelCredentials(), arguments);
   arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, target.endpoint);
   return grpc::CreateCustomChannel(target.uri, credentials, arguments);
 }

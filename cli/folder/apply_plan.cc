@@ -31,13 +31,13 @@ absl::Status KeepStrays(const HeldKeys& held, ApplyPlan& plan) {
     }
   }
   if (plan.strays.count == 0) return absl::OkStatus();
-  for (std::string& fault : FaultsOfPaths(plan.wanted.files)) faults.push_back(std::move(fault));
-  SLIP_RETURN_IF_ERROR(RefuseFaults(
-      "nothing was changed: keys without a file would spoil the version, and --prune deletes them",
-      faults));
   // A merge leaves the modes that are there.
   if (!known.empty()) plan.wanted.modes.merge(plan.present->modes.ApplyTo(std::move(known)).modes);
   plan.wanted.modes.merge(ModeRules().ApplyTo(plan.wanted.files).modes);
+  for (std::string& fault : FaultsOfFolder(plan.wanted)) faults.push_back(std::move(fault));
+  SLIP_RETURN_IF_ERROR(RefuseFaults(
+      "nothing was changed: keys without a file would spoil the version, and --prune deletes them",
+      faults));
   uint64_t bytes = 0;
   for (const auto& [path, content] : plan.wanted.files)
     bytes += path.size() + content.bytes().size();
@@ -65,15 +65,71 @@ void CompareFiles(const HeldKeys& held, ApplyPlan& plan) {
   }
 }
 
-void CompareModes(const HeldKeys& held, ApplyPlan& plan) {
-  for (const std::string& path : PathsOf(held.files)) {
-    const auto wanted = plan.wanted.modes.find(path);
-    if (wanted == plan.wanted.modes.end() || wanted->second == plan.present->modes.ModeOf(path))
+// These are in the manifest alone.
+void CompareLinksAndFolders(const Folder& before, ApplyPlan& plan) {
+  const auto note = [&plan](const std::string& path, ChangeKind kind, const std::string& action) {
+    plan.counts.changes[kind].Add(path);
+    std::string& all = plan.actions[path];
+    absl::StrAppend(&all, all.empty() ? "" : ", ", action);
+  };
+  for (const auto& [path, target] : before.links) {
+    if (!plan.wanted.links.contains(path)) note(path, ChangeKind::kDelete, "delete link");
+  }
+  for (const auto& [path, target] : plan.wanted.links) {
+    const auto old = before.links.find(path);
+    if (old != before.links.end() && old->second == target) {
+      ++plan.counts.equal_count;
       continue;
+    }
+    note(path, old == before.links.end() ? ChangeKind::kPutBack : ChangeKind::kOverwrite,
+         "link to " + Escape(target));
+  }
+  for (const std::string& path : EmptyFoldersOf(before)) {
+    if (!plan.wanted.modes.contains(path)) note(path, ChangeKind::kDelete, "delete");
+  }
+  for (const std::string& path : EmptyFoldersOf(plan.wanted)) {
+    if (!before.modes.contains(path)) note(path, ChangeKind::kPutBack, "add");
+  }
+}
+
+// That is what a stricter umask does. The top is often of an earlier checkout.
+bool LocksOut(const Folder& before, const Folder& wanted) {
+  for (const FileMode users : {0070U, 0007U}) {
+    size_t had_count = 0;
+    size_t kept_count = 0;
+    for (const auto& [path, mode] : before.modes) {
+      const FileMode bit = ReadingBitsOf(path) & users;
+      const auto next = wanted.modes.find(path);
+      if (path == kTopPath || next == wanted.modes.end() || (mode & bit) == 0) continue;
+      ++had_count;
+      if ((next->second & bit) != 0) ++kept_count;
+    }
+    const bool shuts_top = (before.modes.at(kTopPath) & ~wanted.modes.at(kTopPath) &
+                            ReadingBitsOf(kTopPath) & users) != 0;
+    if (kept_count == 0 && had_count + (shuts_top ? 1 : 0) > 1) return true;
+  }
+  return false;
+}
+
+void FindMaybePrivate(const Source& local, const HeldKeys& held, ApplyPlan& plan) {
+  for (const std::string& path : local.maybe_private) {
+    if ((plan.is_present_whole && held.files.contains(path)) ||
+        ReadersOf(path, plan.wanted.modes) == 0)
+      continue;
+    plan.exposed.push_back(absl::StrFormat(
+        "\"%s\": is new and gets the mode %03o, but this checkout keeps all files private",
+        Escape(path), plan.wanted.modes.at(path)));
+  }
+}
+
+void CompareModes(const Folder& before, ApplyPlan& plan) {
+  for (const auto& [path, mode] : before.modes) {
+    const auto wanted = plan.wanted.modes.find(path);
+    if (wanted == plan.wanted.modes.end() || wanted->second == mode) continue;
     plan.new_modes.Add(path);
     std::string& action = plan.actions[path];
-    absl::StrAppendFormat(&action, "%smode %03o to %03o", action.empty() ? "" : ", ",
-                          plan.present->modes.ModeOf(path), wanted->second);
+    absl::StrAppendFormat(&action, "%smode %03o to %03o", action.empty() ? "" : ", ", mode,
+                          wanted->second);
   }
 }
 
@@ -91,16 +147,6 @@ void FindExposed(const HeldKeys& held, ApplyPlan& plan) {
     plan.exposed.push_back(absl::StrFormat("\"%s\": mode %03o to %03o%s", Escape(path), before,
                                            mode, is_sure ? "" : ", unless it is new"));
   }
-}
-
-// Returns the reading bits of the file at `path` that the folders above it leave in force.
-FileMode ReadersOf(const std::string& path, const FileModes& modes) {
-  // The bit to enter stands two places below the bit to read.
-  const auto let_in_by = [&modes](const std::string& folder) { return modes.at(folder) << 2; };
-  FileMode readers = modes.at(path) & ReadingBitsOf(path) & let_in_by(kTopPath);
-  for (size_t end = path.find('/'); end != std::string::npos; end = path.find('/', end + 1))
-    readers &= let_in_by(path.substr(0, end + 1));
-  return readers;
 }
 
 // A private file or folder that git has moved or copied is known only by its content.
@@ -166,18 +212,23 @@ absl::Status NestingError(const std::string& manifest_key) {
       Escape(manifest_key), "\" belongs to one; delete that key if nobody syncs it any more"));
 }
 
-absl::StatusOr<ApplyPlan> MakeApplyPlan(const Folder& local, const HeldKeys& held, Prune prune) {
-  ApplyPlan plan{.wanted = local};
+absl::StatusOr<ApplyPlan> MakeApplyPlan(const Source& local, const HeldKeys& held, Prune prune) {
+  ApplyPlan plan{.wanted = local.folder};
   absl::StatusOr<Manifest> present = ParseManifest(held.manifest);
   if (absl::IsUnimplemented(present.status())) return present.status();
   if (present.ok()) {
-    plan.is_present_whole = present->digest == DigestOf(held.files);
+    plan.is_present_whole =
+        present->digest == DigestOf(held.files) && present->Unpack(held.files).ok();
     plan.present = *std::move(present);
   }
   if (prune == Prune::kNo) SLIP_RETURN_IF_ERROR(KeepStrays(held, plan));
   CompareFiles(held, plan);
+  const Folder before = plan.present.value_or(Manifest()).FolderOf(held.files);
+  CompareLinksAndFolders(before, plan);
+  FindMaybePrivate(local, held, plan);
   if (plan.present.has_value()) {
-    CompareModes(held, plan);
+    CompareModes(before, plan);
+    plan.locks_out = !local.folder.files.contains(kModesPath) && LocksOut(before, plan.wanted);
     FindExposed(held, plan);
     FindExposedCopies(held, plan);
     RememberRemoved(held, plan);
@@ -200,12 +251,7 @@ std::string ApplyPlanText(const ApplyPlan& plan) {
   if (plan.new_modes.count > 0)
     counts.AddRow({"new mode", FormatCount(plan.new_modes.count), Examples(plan.new_modes)});
   absl::StrAppend(&text, "\n", counts.Render());
-  if (plan.strays.count > 0) {
-    absl::StrAppend(
-        &text, "\nWithout --prune, ",
-        FormatCount(plan.strays.count, "key that has no file stays", "keys that have no file stay"),
-        " in the version: ", Examples(plan.strays), "\n");
-  }
+  if (plan.strays.count > 0) absl::StrAppend(&text, "\n", StraysText(plan));
   if (plan.private_strays.count > 0)
     absl::StrAppend(
         &text, "Those whose mode is not known get 0600: ", Examples(plan.private_strays), "\n");
@@ -218,6 +264,14 @@ std::string ApplyPlanText(const ApplyPlan& plan) {
   if (plan.wanted.modes.at(kTopPath) == kPrivateFolderMode)
     text += "\nThe folder has the mode 700, so on a host only the user of sync can enter it.\n";
   return text;
+}
+
+std::string StraysText(const ApplyPlan& plan) {
+  if (plan.strays.count == 0) return "";
+  return absl::StrCat(
+      "Without --prune, ",
+      FormatCount(plan.strays.count, "key that has no file stays", "keys that have no file stay"),
+      " in the version: ", Examples(plan.strays), "\n");
 }
 
 std::string ActionsText(const ApplyPlan& plan) {

@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/version.h"
+#include "cli/folder/declared_modes.h"
 #include "cli/folder/folder.h"
 #include "cli/folder/manifest.h"
 #include "cli/revert/plan.h"
@@ -53,15 +54,18 @@ struct ApplyPlan {
   std::map<std::string, std::string> actions;  // What users are told of each path that changes.
   KeyTally new_modes;
   std::vector<std::string> exposed;  // A line for each path that more users could read.
+  bool locks_out = false;            // Some users could read none of the paths that they can now.
   FileModes removed_modes;           // For the manifest.
   KeyTally strays;                   // Keys that stay without a file,
   KeyTally private_strays;           // and those of them whose mode no manifest tells.
 };
 
 // FAILED_PRECONDITION names the keys that would stay, but cannot be part of a folder.
-absl::StatusOr<ApplyPlan> MakeApplyPlan(const Folder& local, const HeldKeys& held, Prune prune);
+absl::StatusOr<ApplyPlan> MakeApplyPlan(const Source& local, const HeldKeys& held, Prune prune);
 
 std::string ApplyPlanText(const ApplyPlan& plan);
+// Returns the line of that on the keys that have lost their file; may be empty.
+std::string StraysText(const ApplyPlan& plan);
 // Returns a line for each action.
 std::string ActionsText(const ApplyPlan& plan);
 Json ApplyPlanJson(const ApplyPlan& plan);

@@ -18,9 +18,11 @@
 #include "cli/client/outcome.h"
 #include "cli/folder/apply_calls.h"
 #include "cli/folder/broken_pipe.h"
+#include "cli/folder/rollout_run.h"
 #include "cli/folder/source_folder.h"
 #include "cli/mirror/poll.h"
 #include "cli/mirror/rollout.h"
+#include "cli/report/rollout_report.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/text.h"
@@ -50,7 +52,7 @@ bool IsOfOneNode(const absl::Status& error) {
 // Not thread-safe.
 class ApplyRun {
  public:
-  ApplyRun(const ApplyOptions* options, Folder local, Session* session)
+  ApplyRun(const ApplyOptions* options, Source local, Session* session)
       : options_(*options), local_(std::move(local)), session_(*session) {}
 
   absl::Status Run() {
@@ -58,6 +60,7 @@ class ApplyRun {
     SLIP_ASSIGN_OR_RETURN(calls_, ApplyCalls::Connect(options_.prefix, &session_));
     if (options_.waits && calls_->is_limited())
       return UsageError("--wait asks for the edges, which a limited certificate may not do");
+    if (!local_.folder.links.empty()) WarnOfOldEdges(options_.prefix, session_);
     if (options_.is_dry_run || options_.consent == Consent::kAsked) {
       SLIP_RETURN_IF_ERROR(Persist([this] { return Plan(); }));
       if (options_.is_dry_run) {
@@ -100,21 +103,29 @@ class ApplyRun {
     SLIP_ASSIGN_OR_RETURN(plan_,
                           MakeApplyPlan(local_, held, options_.prunes ? Prune::kYes : Prune::kNo));
     if (!begun_.has_value()) {
-      if (!options_.allows_readable) {
-        SLIP_RETURN_IF_ERROR(
-            RefuseFaults("nothing was changed, as others could then read what is private; git "
-                         "keeps no such modes, so run chmod, or add --allow-readable",
-                         plan_.exposed));
-      }
+      SLIP_RETURN_IF_ERROR(CheckModes());
       planned_state_ = state;
       replaced_ = held.manifest;
       manifest_ = NewManifest();
     }
-    manifest_.file_count = plan_.wanted.files.size();
-    manifest_.digest = DigestOf(plan_.wanted.files);
-    manifest_.modes = ModeRules::Of(plan_.wanted.modes);
+    manifest_.Describe(plan_.wanted);
     if (begun_.has_value() || is_confirmed_ || !plan_.needs_manifest) return absl::OkStatus();
     return calls_->CheckSizes(plan_, ToString(manifest_));
+  }
+
+  absl::Status CheckModes() const {
+    if (plan_.locks_out && !options_.allows_private) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "nothing was changed, as other users of the hosts could then read no file; a umask does "
+          "that, so commit a file ",
+          kModesPath, ", which may be empty, or add --allow-private"));
+    }
+    if (options_.allows_readable) return absl::OkStatus();
+    return RefuseFaults(
+        absl::StrCat("nothing was changed, as others could then read what is private; declare its "
+                     "mode in ",
+                     kModesPath, ", or add --allow-readable"),
+        plan_.exposed);
   }
 
   Manifest NewManifest() const {
@@ -171,16 +182,32 @@ class ApplyRun {
   absl::Status Finish() {
     const Manifest& manifest = begun_.has_value() ? manifest_ : *plan_.present;
     if (!is_json()) {
+      if (!begun_.has_value()) session_.out << StraysText(plan_);
       session_.out << (begun_.has_value() ? "applied " : "nothing differs from ")
                    << DescribeVersion(manifest) << std::endl;
     }
+    if (is_json() && plan_.strays.count > 0) session_.error << "slipctl: " << StraysText(plan_);
     Json json = Result(begun_.has_value() ? "applied" : "unchanged");
     json["number"] = manifest.number;
-    const absl::Status status = options_.waits ? AwaitEdges(json) : absl::OkStatus();
+    absl::Status status = options_.waits ? AwaitEdges(json) : absl::OkStatus();
+    const char* const flag = status.ok() ? "--rollout" : "--wait";
+    if (status.ok() && options_.waits_for_hosts) status = AwaitHosts(json);
     if (is_json()) session_.out << Line(json);
     if (status.ok()) return status;
-    return WithMessage(
-        status, absl::StrCat("the cluster has the version, but --wait failed: ", status.message()));
+    return WithMessage(status, absl::StrCat("the cluster has the version, but ", flag,
+                                            " failed: ", status.message()));
+  }
+
+  absl::Status AwaitHosts(Json& json) {
+    v1::Rollout seen;
+    const absl::Status status = AwaitRolloutAtHosts(
+        {.prefix = options_.prefix,
+         .version = base::VersionIdOf(begun_.has_value() ? ToString(manifest_) : replaced_),
+         .allows_missing = options_.allows_missing},
+        session_, seen);
+    json["hosts"] = HostsJson(seen);
+    if (!is_json()) session_.out << HostsText(seen);
+    return status;
   }
 
   absl::Status AwaitEdges(Json& json) {
@@ -189,6 +216,9 @@ class ApplyRun {
         AwaitEdgesAtHub(options_.prefix, node::SteadyNow() + session_.timeout, session_));
     json.update(RolloutJson(edges));
     if (!is_json()) session_.out << RolloutText(options_.prefix, edges);
+    if (edges.confirmed.empty())
+      session_.error << "slipctl: warning: no connected edge mirrors this prefix\n";
+    if (!options_.waits_for_hosts) WarnOfRefusals(options_.prefix, session_);
     return absl::OkStatus();
   }
 
@@ -201,7 +231,7 @@ class ApplyRun {
   bool is_json() const { return session_.format == OutputFormat::kJson; }
 
   const ApplyOptions& options_;
-  const Folder local_;
+  const Source local_;
   Session& session_;
   std::string who_;
   std::unique_ptr<ApplyCalls> calls_;
@@ -220,13 +250,14 @@ class ApplyRun {
 
 absl::Status Apply(const ApplyOptions& options, Session& session) {
   OutliveReaders();
-  SLIP_ASSIGN_OR_RETURN(Folder local,
+  SLIP_ASSIGN_OR_RETURN(Source local,
                         ReadSource(options.directory, options.excluded, session.environment));
-  if (local.files.empty() && !options.allows_empty) {
+  if (local.folder.files.empty() && !options.allows_empty) {
     return absl::FailedPreconditionError(
         absl::StrCat("nothing was changed: ", Escape(options.directory),
                      " has no files; --allow-empty applies it all the same"));
   }
+  for (const std::string& note : local.notes) session.error << "slipctl: " << note << "\n";
   return ApplyRun(&options, std::move(local), &session).Run();
 }
 

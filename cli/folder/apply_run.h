@@ -1,5 +1,5 @@
-// One run of slipctl apply: it plans, asks, takes its turn, writes, and waits for the edges. What
-// users may rely on: docs/folders.md.
+// One run of slipctl apply: it plans, asks, takes its turn, writes, and waits for the edges or
+// hosts. What users may rely on: docs/folders.md.
 #ifndef SLIPSTREAM_CLI_FOLDER_APPLY_RUN_H_
 #define SLIPSTREAM_CLI_FOLDER_APPLY_RUN_H_
 
@@ -21,8 +21,11 @@ struct ApplyOptions {
   bool prunes = false;
   bool allows_empty = false;
   bool allows_readable = false;
+  bool allows_private = false;
   bool is_dry_run = false;
   bool waits = false;  // For the edges.
+  bool waits_for_hosts = false;
+  bool allows_missing = false;
 };
 
 // ABORTED if another apply has come in between. DEADLINE_EXCEEDED if the turn, a majority or an

@@ -39,17 +39,44 @@ std::string WhyNoPath(const std::string& path) {
 Content::Content(std::string bytes)
     : digest_(base::Sha256(bytes)), bytes_(std::make_shared<const std::string>(std::move(bytes))) {}
 
+bool IsFolderPath(absl::string_view path) { return absl::EndsWith(path, "/"); }
+
+std::set<std::string> EmptyFoldersOf(const Folder& folder) {
+  std::set<std::string> empty;
+  for (const auto& [path, mode] : folder.modes) {
+    if (!IsFolderPath(path) || path == kTopPath) continue;
+    const auto below = folder.files.lower_bound(path);
+    if (below == folder.files.end() || !absl::StartsWith(below->first, path)) empty.insert(path);
+  }
+  return empty;
+}
+
+void AddFoldersAbove(const std::string& path, std::set<std::string>& paths) {
+  for (size_t end = path.find('/'); end != std::string::npos; end = path.find('/', end + 1))
+    paths.insert(path.substr(0, end + 1));
+}
+
 std::set<std::string> PathsOf(const Files& files) {
   std::set<std::string> paths = {kTopPath};
   for (const auto& [path, content] : files) {
     paths.insert(path);
-    for (size_t end = path.find('/'); end != std::string::npos; end = path.find('/', end + 1))
-      paths.insert(path.substr(0, end + 1));
+    AddFoldersAbove(path, paths);
   }
   return paths;
 }
 
-FileMode ReadingBitsOf(const std::string& path) { return absl::EndsWith(path, "/") ? 0011 : 0044; }
+FileMode ReadingBitsOf(const std::string& path) { return IsFolderPath(path) ? 0011 : 0044; }
+
+FileMode ReadersOf(const std::string& path, const FileModes& modes) {
+  // The bit to enter stands two places below the bit to read.
+  const auto let_in_by = [&modes](const std::string& folder) { return modes.at(folder) << 2; };
+  FileMode readers = modes.at(path) & ReadingBitsOf(path) & let_in_by(kTopPath);
+  for (size_t end = path.find('/'); end != std::string::npos; end = path.find('/', end + 1))
+    readers &= let_in_by(path.substr(0, end + 1));
+  return readers;
+}
+
+FileMode FolderModeFor(FileMode mode) { return mode | (mode & 0444) >> 2 | kPrivateFolderMode; }
 
 bool IsPrivate(const std::string& path, FileMode mode) {
   return (ReadingBitsOf(path) & ~mode) != 0;
@@ -82,6 +109,26 @@ std::vector<std::string> FaultsOfPaths(const Files& files) {
     if (why.empty() && below != files.end() && absl::StartsWith(below->first, path + "/"))
       why = absl::StrCat("is a file, and also the folder of ", Quote(below->first));
     if (!why.empty()) faults.push_back(absl::StrCat("\"", Escape(path), "\" ", why));
+  }
+  return faults;
+}
+
+std::vector<std::string> FaultsOfFolder(const Folder& folder) {
+  std::vector<std::string> faults = FaultsOfPaths(folder.files);
+  const auto note = [&faults](const std::string& path, const std::string& why) {
+    if (!why.empty()) faults.push_back(absl::StrCat("\"", Escape(path), "\" ", why));
+  };
+  for (const std::string& path : EmptyFoldersOf(folder)) {
+    const std::string name = path.substr(0, path.size() - 1);
+    note(path, folder.files.contains(name) ? "is a folder, and also a file" : WhyNoPath(name));
+  }
+  for (const auto& [path, target] : folder.links) {
+    note(path, WhyNoPath(path));
+    if (folder.modes.contains(path) || folder.modes.contains(path + "/"))
+      note(path, "is a link, and also a file or a folder");
+    if (target.empty() || target.size() > kPathBytesMax || !IsUtf8(target) ||
+        absl::StrContains(target, '\0'))
+      note(path, "is a link to what is no path");
   }
   return faults;
 }

@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "base/digest.h"
+#include "base/manifest_key.h"
 
 namespace slipstream::cli {
 
@@ -24,7 +25,7 @@ inline constexpr size_t kPathBytesMax = 1024;
 inline constexpr size_t kPathPartBytesMax = 255;
 
 // The keys of apply itself, behind the prefix.
-inline constexpr char kManifestPath[] = ".slipstream/manifest";
+using base::kManifestPath;
 inline constexpr char kLockPath[] = ".slipstream/lock";
 inline constexpr char kIntentPath[] = ".slipstream/intent";
 
@@ -49,14 +50,22 @@ class Content {
   std::shared_ptr<const std::string> bytes_;  // Versions share the files that stay.
 };
 
-// Both by path.
+// All by path.
 using Files = std::map<std::string, Content>;
 using FileModes = std::map<std::string, FileMode>;
+using Links = std::map<std::string, std::string>;  // What each leads to.
 
 struct Folder {
   Files files;
-  FileModes modes;  // Of all PathsOf(files).
+  FileModes modes;  // Of all PathsOf(files), and of the folders without a file below them.
+  Links links = {};
 };
+
+bool IsFolderPath(absl::string_view path);
+// Returns the folders that have no file below them.
+std::set<std::string> EmptyFoldersOf(const Folder& folder);
+// Adds those above `path`, but for the top.
+void AddFoldersAbove(const std::string& path, std::set<std::string>& paths);
 
 // Returns the paths of `files`, of the folders above them, which end in "/", and kTopPath.
 std::set<std::string> PathsOf(const Files& files);
@@ -65,6 +74,10 @@ std::set<std::string> PathsOf(const Files& files);
 FileMode ReadingBitsOf(const std::string& path);
 // Returns whether `mode` keeps some user out.
 bool IsPrivate(const std::string& path, FileMode mode);
+// Returns the reading bits of the file at `path` that the folders above it leave in force.
+FileMode ReadersOf(const std::string& path, const FileModes& modes);
+// Returns the mode of a folder that lets in whoever may read a file with `mode`.
+FileMode FolderModeFor(FileMode mode);
 
 // Returns 64 hexadecimal digits.
 std::string DigestOf(const Files& files);
@@ -78,6 +91,8 @@ bool IsFileKey(absl::string_view path, absl::string_view value);
 
 // Returns a line for each of `files` that no folder can hold.
 std::vector<std::string> FaultsOfPaths(const Files& files);
+// The same of its links and folders too. So no path leads through a link.
+std::vector<std::string> FaultsOfFolder(const Folder& folder);
 
 // Returns FAILED_PRECONDITION with `heading` and the first few `faults`; OK if there are none.
 absl::Status RefuseFaults(absl::string_view heading, const std::vector<std::string>& faults);

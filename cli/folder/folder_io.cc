@@ -27,8 +27,7 @@ namespace {
 
 // Errors say what is wrong with the file, without its name.
 absl::StatusOr<std::string> ReadContent(const std::string& path, const struct stat& facts) {
-  if (S_ISLNK(facts.st_mode)) return absl::UnknownError("is a link; put a copy in its place");
-  if (!S_ISREG(facts.st_mode)) return absl::UnknownError("is neither a file nor a folder");
+  if (!S_ISREG(facts.st_mode)) return absl::UnknownError("is neither a file, a folder nor a link");
   const auto size = static_cast<size_t>(facts.st_size);
   if (size > kFolderFileBytesMax)
     return absl::UnknownError(absl::StrCat("is too large, with ", FormatBytes(size)));
@@ -49,6 +48,12 @@ absl::StatusOr<std::string> ReadContent(const std::string& path, const struct st
   return bytes;
 }
 
+// Returns "" for what is no link.
+std::string TargetOf(const std::string& path) {
+  std::error_code no_link;
+  return std::filesystem::read_symlink(path, no_link);
+}
+
 // Not thread-safe.
 class FolderReader {
  public:
@@ -60,7 +65,7 @@ class FolderReader {
     if (::stat(top_.c_str(), &facts) != 0) return DiskError("read", top_);
     folder_.modes[kTopPath] = (facts.st_mode & kModeMax) | kPrivateFolderMode;
     SLIP_RETURN_IF_ERROR(ReadBelow(""));
-    for (std::string& fault : FaultsOfPaths(folder_.files)) faults_.push_back(std::move(fault));
+    for (std::string& fault : FaultsOfFolder(folder_)) faults_.push_back(std::move(fault));
     std::sort(faults_.begin(), faults_.end());
     SLIP_RETURN_IF_ERROR(
         RefuseFaults(absl::StrCat(Escape(top_), " has files that cannot be applied"), faults_));
@@ -75,7 +80,7 @@ class FolderReader {
     for (std::filesystem::directory_iterator entry(place, error), end; !error && entry != end;
          entry.increment(error)) {
       const std::string path = parent + entry->path().filename().string();
-      std::error_code of_link;  // ReadEntry names a link, wherever that leads.
+      std::error_code of_link;  // A pattern for a folder also names a link to one.
       if (!IsExcluded(entry->is_directory(of_link) ? path + "/" : path))
         SLIP_RETURN_IF_ERROR(ReadEntry(path));
     }
@@ -93,10 +98,10 @@ class FolderReader {
     if (::lstat(place.c_str(), &facts) != 0) return DiskError("read", place);
     const FileMode mode = facts.st_mode & kModeMax;
     if (S_ISDIR(facts.st_mode)) {
-      const size_t count_before = folder_.files.size();
+      folder_.modes[path + "/"] = mode | kPrivateFolderMode;
       SLIP_RETURN_IF_ERROR(ReadBelow(path + "/"));
-      if (folder_.files.size() > count_before)
-        folder_.modes[path + "/"] = mode | kPrivateFolderMode;
+    } else if (S_ISLNK(facts.st_mode)) {
+      folder_.links[path] = TargetOf(place);
     } else if (absl::StatusOr<std::string> bytes = ReadContent(place, facts); bytes.ok()) {
       bytes_ += path.size() + bytes->size();
       folder_.files.emplace(path, *std::move(bytes));
@@ -104,7 +109,8 @@ class FolderReader {
     } else {
       faults_.push_back(absl::StrCat("\"", Escape(path), "\" ", bytes.status().message()));
     }
-    return CheckFolderSize(top_, folder_.files.size() + faults_.size(), bytes_);
+    return CheckFolderSize(top_, folder_.files.size() + folder_.links.size() + faults_.size(),
+                           bytes_);
   }
 
   const std::string top_;
@@ -122,6 +128,21 @@ void Walk(const std::string& top, absl::FunctionRef<bool(const std::string&)> vi
   for (; !error && entry != end(entry); entry.increment(error)) {
     if (!visit(entry->path())) entry.disable_recursion_pending();
   }
+}
+
+std::string HashOfPath(const std::string& path, char kind, absl::string_view what) {
+  constexpr size_t kDigitCount = 16;
+  return base::ToHex(base::Sha256(absl::StrCat(path, std::string{'\0', kind}, what)))
+      .substr(0, kDigitCount);
+}
+
+// Returns "" for what no version can hold.
+std::string HashOnDisk(const std::string& place, const std::string& path,
+                       const struct stat& facts) {
+  if (S_ISDIR(facts.st_mode)) return HashOfPath(path + "/", 'd', "");
+  if (S_ISLNK(facts.st_mode)) return HashOfPath(path, 'l', TargetOf(place));
+  const absl::StatusOr<std::string> bytes = ReadContent(place, facts);
+  return bytes.ok() ? HashOfPath(path, 'f', base::ToHex(base::Sha256(*bytes))) : "";
 }
 
 absl::Status WriteContent(const std::string& path, absl::string_view bytes, FileMode mode) {
@@ -149,24 +170,52 @@ absl::StatusOr<Folder> ReadFolder(const std::string& top, const std::vector<Excl
   return FolderReader(top, excluded).Read();
 }
 
-Drift FindDrift(const std::string& top, const Files& files) {
-  const std::set<std::string> paths = PathsOf(files);
-  Drift drift;
-  for (const auto& [path, content] : files) drift.changed.insert(drift.changed.end(), path);
+Drift FindDrift(const std::string& top, const Folder& folder) {
+  Drift drift{.changed = EmptyFoldersOf(folder), .foreign = {}};
+  for (const auto& [path, content] : folder.files) drift.changed.insert(path);
+  for (const auto& [path, target] : folder.links) drift.changed.insert(path);
   Walk(top, [&](const std::string& place) {
     const std::string path = place.substr(top.size() + 1);
     struct stat facts;
     if (::lstat(place.c_str(), &facts) != 0) return false;
-    if (const auto file = files.find(path); file != files.end()) {
+    if (const auto file = folder.files.find(path); file != folder.files.end()) {
       const absl::StatusOr<std::string> bytes = ReadContent(place, facts);
       if (bytes.ok() && *bytes == file->second.bytes()) drift.changed.erase(path);
-      return false;
+    } else if (const auto link = folder.links.find(path); link != folder.links.end()) {
+      if (TargetOf(place) == link->second) drift.changed.erase(path);
+    } else if (S_ISDIR(facts.st_mode) && folder.modes.contains(path + "/")) {
+      drift.changed.erase(path + "/");
+      return true;
+    } else {
+      drift.foreign.insert(path);
     }
-    if (paths.contains(path + "/")) return true;
-    drift.foreign.insert(path);
     return false;
   });
   return drift;
+}
+
+Inventory InventoryOf(const Folder& folder) {
+  Inventory known;
+  for (const auto& [path, mode] : folder.modes) {
+    known.insert(IsFolderPath(path)
+                     ? HashOfPath(path, 'd', "")
+                     : HashOfPath(path, 'f', base::ToHex(folder.files.at(path).digest())));
+  }
+  for (const auto& [path, target] : folder.links) known.insert(HashOfPath(path, 'l', target));
+  return known;
+}
+
+std::set<std::string> FindUnknown(const std::string& top, const Inventory& known) {
+  std::set<std::string> unknown;
+  Walk(top, [&](const std::string& place) {
+    const std::string path = place.substr(top.size() + 1);
+    struct stat facts;
+    if (::lstat(place.c_str(), &facts) != 0) return false;
+    if (known.contains(HashOnDisk(place, path, facts))) return S_ISDIR(facts.st_mode);
+    unknown.insert(path);
+    return false;
+  });
+  return unknown;
 }
 
 std::string AccessTo(const std::string& top, const FileModes& modes) {
@@ -187,7 +236,7 @@ bool OpenToOwner(const std::string& path) {
 }
 
 absl::Status WriteFolder(const Folder& folder, const std::string& top) {
-  SLIP_RETURN_IF_ERROR(RefuseFaults("these are no paths", FaultsOfPaths(folder.files)));
+  SLIP_RETURN_IF_ERROR(RefuseFaults("these are no paths", FaultsOfFolder(folder)));
   SLIP_RETURN_IF_ERROR(MakeFolder(top, folder.modes.at(kTopPath)));
   // In byte order, a folder comes before what it holds.
   for (const auto& [path, mode] : folder.modes) {
@@ -197,6 +246,11 @@ absl::Status WriteFolder(const Folder& folder, const std::string& top) {
     SLIP_RETURN_IF_ERROR(file == folder.files.end()
                              ? MakeFolder(place, mode)
                              : WriteContent(place, file->second.bytes(), mode));
+  }
+  // Last, so that nothing is written through one.
+  for (const auto& [path, target] : folder.links) {
+    const std::string place = absl::StrCat(top, "/", path);
+    if (::symlink(target.c_str(), place.c_str()) != 0) return DiskError("make", place);
   }
   return absl::OkStatus();
 }

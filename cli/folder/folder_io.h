@@ -13,18 +13,24 @@
 
 namespace slipstream::cli {
 
-// Leaves out folders without files, the bits of modes beyond kModeMax, and what is `excluded`.
-// FAILED_PRECONDITION names links, other special files, and files that are unreadable, too large or
-// of a bad name.
+// Follows no link. Leaves out the bits of modes beyond kModeMax, and what is `excluded`.
+// FAILED_PRECONDITION names special files, and files that are unreadable, too large or of a bad
+// name.
 absl::StatusOr<Folder> ReadFolder(const std::string& top,
                                   const std::vector<Exclusion>& excluded = {});
 
-// How a folder on the disk differs from some files, by paths. Modes and owners do not count.
+// How a folder on the disk differs from a version, by paths. Modes and owners do not count.
 struct Drift {
   std::set<std::string> changed;  // Also those that are missing or unreadable.
   std::set<std::string> foreign;  // Of a foreign folder, only its own path.
 };
-Drift FindDrift(const std::string& top, const Files& files);
+Drift FindDrift(const std::string& top, const Folder& folder);
+
+// A hash of each path of a version together with what stands there.
+using Inventory = std::set<std::string>;
+Inventory InventoryOf(const Folder& folder);
+// Returns the paths below `top` that `known` lacks, or has otherwise. Of a folder, only its own.
+std::set<std::string> FindUnknown(const std::string& top, const Inventory& known);
 
 // Returns a hash of the modes and owners that the paths of `modes` have below `top`.
 std::string AccessTo(const std::string& top, const FileModes& modes);

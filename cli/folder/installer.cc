@@ -8,7 +8,10 @@
 #include "base/status_macros.h"
 #include "cli/client/client.h"
 #include "cli/client/outcome.h"
+#include "cli/folder/bystanders.h"
 #include "cli/folder/folder_io.h"
+#include "cli/folder/links.h"
+#include "cli/folder/output_tap.h"
 #include "cli/mirror/offers.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/json.h"
@@ -30,12 +33,7 @@ absl::Status CheckEdge(const v1::MirrorStatus& mirror, const std::string& key,
 
 absl::StatusOr<std::string> ReadAgreedManifest(const std::string& prefix, const Session& session) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectAt(v1::LEVEL_QUORUM, session));
-  // The level of an edge leaves its hub out.
-  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, client->Status());
-  for (const v1::MirrorStatus& mirror : status.mirrors()) {
-    if (!mirror.uploads() && absl::StartsWith(prefix, mirror.prefix()))
-      SLIP_RETURN_IF_ERROR(CheckEdge(mirror, prefix + kManifestPath, session.timeout, *client));
-  }
+  SLIP_RETURN_IF_ERROR(CheckEdgeIsCurrent(prefix, session.timeout, *client));
   SLIP_ASSIGN_OR_RETURN(const v1::GetResponse agreed, client->Get(prefix + kManifestPath));
   return agreed.value();
 }
@@ -64,16 +62,51 @@ std::vector<std::string> FaultsOfKeys(const Files& files) {
 
 }  // namespace
 
+// The level of an edge leaves its hub out.
+absl::Status CheckEdgeIsCurrent(const std::string& prefix, absl::Duration timeout, Client& client) {
+  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, client.Status());
+  for (const v1::MirrorStatus& mirror : status.mirrors()) {
+    if (!mirror.uploads() && absl::StartsWith(prefix, mirror.prefix()))
+      SLIP_RETURN_IF_ERROR(CheckEdge(mirror, prefix + kManifestPath, timeout, client));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::unique_ptr<Installer>> Installer::Open(const SyncOptions* options,
                                                            Session* session) {
   std::unique_ptr<Installer> installer(new Installer(options, session));
   SLIP_ASSIGN_OR_RETURN(installer->shell_, Shell::Open(session->environment));
   const auto say = [self = installer.get()](absl::string_view message) { self->Say(message); };
-  SLIP_ASSIGN_OR_RETURN(installer->target_, TargetFolder::Open(options->directory, say));
+  SLIP_ASSIGN_OR_RETURN(installer->target_, TargetFolder::Open(*options, say));
+  const TargetFolder& target = *installer->target_;
+  installer->reporter_.emplace(options->prefix, target.path(), session, say);
+  if (!target.is_command_due()) installer->reporter_->NoteRunning({target.number()});
   return installer;
 }
 
 absl::Status Installer::Install(const SyncedKeys& keys) {
+  const std::string id = base::VersionIdOf(keys.manifest);
+  if (id != wanted_.id) {
+    wanted_ = {ParseManifest(keys.manifest).value_or(Manifest()).number, id};
+    reporter_->ClearRefusal();
+  }
+  check_output_.clear();
+  const absl::Status status = InstallVersion(keys);
+  if (status.ok()) {
+    placed_ = wanted_;
+    if (!is_command_due()) NoteSuccess();
+  } else if (!absl::IsUnavailable(status)) {
+    reporter_->NoteRefusal(wanted_, status, check_output_);
+  }
+  return status;
+}
+
+void Installer::NoteSuccess() {
+  reporter_->NoteRunning(placed_.id.empty() ? VersionName{target_->number()} : placed_);
+  if (placed_.id == wanted_.id) reporter_->ClearRefusal();
+}
+
+absl::Status Installer::InstallVersion(const SyncedKeys& keys) {
   const bool was_settled = std::exchange(is_settled_, false);
   SLIP_ASSIGN_OR_RETURN(const Manifest manifest, FindVersion(keys));
   SLIP_RETURN_IF_ERROR(CheckFit(keys, options_));
@@ -98,14 +131,59 @@ absl::Status Installer::RestoreLast() {
 }
 
 absl::StatusOr<Outcome> Installer::Place(const Manifest& manifest, const Files& files) {
-  const auto check = [&](const std::string& staged) {
-    if (!options_.check.empty()) WarnOfAbsolutePaths(files);
-    const absl::Status status = Run(options_.check, staged);
-    if (status.ok()) return status;
+  Folder folder = manifest.FolderOf(files);
+  SLIP_RETURN_IF_ERROR(RefuseFaults("the manifest names what is no path", FaultsOfFolder(folder)));
+  const std::set<std::string> outside = FindOutsideLinks(folder.links, target_->path());
+  if (!outside.empty() && !options_.allows_outside_links) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("links lead out of ", Escape(target_->path()), " in version ", manifest.number,
+                     ", which takes --allow-outside-links: ", NamePaths(outside)));
+  }
+  const auto check = [&](const CheckView& view) {
+    warning_.clear();
+    const absl::Status status = RunCheck(view, files);
+    if (const std::string process = FindProcessWithin(view.target); status.ok() && !process.empty())
+      Warn(process + " works in the folder, and so stays in the old one; start it elsewhere");
+    reporter_->NoteWarning(warning_);
+    if (status.ok()) {
+      check_output_.clear();
+      return status;
+    }
     return absl::FailedPreconditionError(
         absl::StrCat("--check has failed (", status.message(), ") for ", NameVersion(manifest)));
   };
-  return target_->Install(manifest.modes.ApplyTo(files), manifest.number, check);
+  absl::StatusOr<Outcome> outcome = target_->Install(std::move(folder), manifest.number, check);
+  if (is_command_due()) reporter_->NoteSwap();
+  return outcome;
+}
+
+absl::Status Installer::RunCheck(const CheckView& view, const Files& files) {
+  if (options_.check.empty()) return absl::OkStatus();
+  absl::Status status;
+  if (!options_.shuns_namespace &&
+      RunInView(view, [&] { status = RunCheckAt(view.staged, view.current); }).ok())
+    return status;
+  WarnOfAbsolutePaths(files);
+  return RunCheckAt(view.staged, view.target);
+}
+
+absl::Status Installer::RunCheckAt(const std::string& staged, const std::string& current) {
+  absl::Status status;
+  const auto run = [&](int output) {
+    status = shell_->Run(options_.check, {{"SLIPCTL_DIR", staged}, {"SLIPCTL_CURRENT", current}},
+                         /*input=*/"", options_.time_limit, output);
+  };
+  const auto print = [this](absl::string_view bytes) {
+    absl::MutexLock lock(&streams_mutex_);
+    session_.error << bytes << std::flush;
+  };
+  SLIP_ASSIGN_OR_RETURN(check_output_, TapOutput(run, print, kCheckOutputBytesMax));
+  return status;
+}
+
+void Installer::Warn(const std::string& warning) {
+  absl::StrAppend(&warning_, warning_.empty() ? "" : "; ", warning);
+  if (std::exchange(told_warning_, warning) != warning) Say("warning: " + warning);
 }
 
 void Installer::WarnOfAbsolutePaths(const Files& files) {
@@ -114,10 +192,10 @@ void Installer::WarnOfAbsolutePaths(const Files& files) {
   for (const auto& [path, content] : files) {
     if (absl::StrContains(content.bytes(), top)) paths.insert(path);
   }
-  if (paths.empty() || std::exchange(has_warned_, true)) return;
-  Say(absl::StrCat(
-      "warning: ", Escape(top), " stands in ", NamePaths(paths),
-      "; a check that follows such a path reads the old version, so make it relative"));
+  if (paths.empty()) return;
+  Warn(absl::StrCat(Escape(top), " stands in ", NamePaths(paths),
+                    "; without a mount namespace, which takes root, a check that follows such a "
+                    "path reads the old version, so make it relative"));
 }
 
 absl::StatusOr<Manifest> Installer::FindVersion(const SyncedKeys& keys) const {
@@ -139,7 +217,7 @@ absl::StatusOr<Manifest> Installer::FindVersion(const SyncedKeys& keys) const {
                      " has no manifest at this node; is it the prefix of an apply, and at an edge "
                      "downloaded? --no-manifest does without one"));
   }
-  SLIP_ASSIGN_OR_RETURN(const Manifest manifest, ParseManifest(keys.manifest));
+  SLIP_ASSIGN_OR_RETURN(Manifest manifest, ParseManifest(keys.manifest));
   if (manifest.digest != digest) {
     // Between two versions, one name may be a file and a folder.
     if (!fit.ok()) return absl::UnavailableError(fit.message());
@@ -148,6 +226,7 @@ absl::StatusOr<Manifest> Installer::FindVersion(const SyncedKeys& keys) const {
         "; if an apply has broken off, or a key was written by hand, apply again"));
   }
   SLIP_RETURN_IF_ERROR(fit);
+  SLIP_RETURN_IF_ERROR(manifest.Unpack(keys.files));
   if (manifest.number < target_->number()) SLIP_RETURN_IF_ERROR(ConfirmOlder(keys.manifest));
   return manifest;
 }
@@ -161,24 +240,28 @@ absl::Status Installer::ConfirmOlder(const std::string& manifest) const {
 }
 
 absl::Status Installer::RunCommand() {
-  return target_->RunCommand([this] {
-    const absl::Status status = Run(options_.command, target_->path());
+  const absl::Status outcome = target_->RunCommand([this] {
+    if (options_.command.empty()) return absl::OkStatus();
+    // Standard output is for sync's own lines.
+    const absl::Status status =
+        shell_->Run("exec >&2; " + options_.command, {{"SLIPCTL_DIR", target_->path()}},
+                    /*input=*/"", options_.time_limit);
     if (status.ok()) return status;
     return WithMessage(
         status, absl::StrCat("the folder is in place, but --exec has failed: ", status.message()));
   });
-}
-
-absl::Status Installer::Run(const std::string& command, const std::string& directory) {
-  if (command.empty()) return absl::OkStatus();
-  // Standard output is for sync's own lines.
-  return shell_->Run("exec >&2; " + command, {{"SLIPCTL_DIR", directory}}, /*input=*/"",
-                     options_.time_limit);
+  if (!is_command_due()) {
+    NoteSuccess();
+  } else if (placed_.id == wanted_.id && !placed_.id.empty()) {
+    reporter_->NoteRefusal(placed_, outcome, "");
+  }
+  return outcome;
 }
 
 std::string Installer::DescribeDifference(const SyncedKeys& keys) const {
   if (target_->number() == 0) return "";
-  Drift drift = FindDrift(target_->path(), keys.files);
+  Drift drift = FindDrift(target_->path(),
+                          ParseManifest(keys.manifest).value_or(Manifest()).FolderOf(keys.files));
   drift.changed.merge(drift.foreign);
   return drift.changed.empty()
              ? ""

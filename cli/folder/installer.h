@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "cli/folder/key_feed.h"
+#include "cli/folder/reporter.h"
 #include "cli/folder/sync_options.h"
 #include "cli/folder/target_folder.h"
 #include "cli/terminal/session.h"
@@ -38,6 +39,8 @@ class Installer {
   bool is_command_due() const { return target_->is_command_due(); }
   absl::Status RunCommand();
 
+  Reporter& reporter() { return *reporter_; }
+
   // Returns words on how `keys` differ from the folder, to follow a message; may be empty.
   std::string DescribeDifference(const SyncedKeys& keys) const;
 
@@ -48,13 +51,18 @@ class Installer {
   Installer(const SyncOptions* options, Session* session)
       : options_(*options), session_(*session) {}
 
+  // What is in place runs.
+  void NoteSuccess();
+  absl::Status InstallVersion(const SyncedKeys& keys);
   // Without a manifest, the result has the number 0.
   absl::StatusOr<Manifest> FindVersion(const SyncedKeys& keys) const;
   // A node that is behind must not take the folder back.
   absl::Status ConfirmOlder(const std::string& manifest) const;
   absl::StatusOr<TargetFolder::Outcome> Place(const Manifest& manifest, const Files& files);
+  absl::Status RunCheck(const CheckView& view, const Files& files);
+  absl::Status RunCheckAt(const std::string& staged, const std::string& current);
   void WarnOfAbsolutePaths(const Files& files);
-  absl::Status Run(const std::string& command, const std::string& directory);
+  void Warn(const std::string& warning);
   void Print(TargetFolder::Outcome outcome, const Manifest& manifest)
       ABSL_LOCKS_EXCLUDED(streams_mutex_);
 
@@ -63,11 +71,19 @@ class Installer {
   std::unique_ptr<TargetFolder> target_;
   std::unique_ptr<Shell> shell_;
   std::optional<std::pair<Manifest, Files>> last_;  // What this run has had in place.
-  bool has_warned_ = false;
+  VersionName wanted_;                              // That of the last Install.
+  VersionName placed_;                              // That of `last_`.
+  std::string check_output_;                        // Of the last check, if that has failed.
+  std::string warning_;                             // Of the last check.
+  std::string told_warning_;
   bool has_told_of_edit_ = false;
-  bool is_settled_ = false;    // The last Install has succeeded.
-  absl::Mutex streams_mutex_;  // Held while a line is written to the session's streams.
+  bool is_settled_ = false;           // The last Install has succeeded.
+  absl::Mutex streams_mutex_;         // Held while a line is written to the session's streams.
+  std::optional<Reporter> reporter_;  // It ends first, as it may say something.
 };
+
+// UNAVAILABLE if the node is an edge that downloads `prefix`, and may lack its hub's manifest.
+absl::Status CheckEdgeIsCurrent(const std::string& prefix, absl::Duration timeout, Client& client);
 
 }  // namespace slipstream::cli
 

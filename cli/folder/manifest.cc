@@ -14,9 +14,11 @@
 namespace slipstream::cli {
 namespace {
 
-constexpr uint64_t kManifestFormat = 1;
-
-bool IsFolderPath(const std::string& path) { return absl::EndsWith(path, "/"); }
+// The second only where the first will not do, as version 0.5.0 refuses it.
+constexpr uint64_t kFirstManifestFormat = 1;
+constexpr uint64_t kManifestFormat = 2;
+constexpr size_t kModeDigitCount = 3;
+constexpr size_t kListedModesBytesMax = 900 << 10;
 
 std::string ModeText(FileMode mode) { return absl::StrFormat("%03o", mode); }
 
@@ -30,6 +32,11 @@ FileMode MostCommon(const std::map<FileMode, size_t>& counts) {
   return absl::c_max_element(counts,
                              [](const auto& a, const auto& b) { return a.second < b.second; })
       ->first;
+}
+
+absl::Status MalformedError() {
+  return absl::FailedPreconditionError(absl::StrCat(
+      kManifestPath, " is malformed, or has a mode beyond 0777; slipctl apply writes a new one"));
 }
 
 // Gives an empty value for one of another type, and notes that. Not thread-safe.
@@ -59,6 +66,13 @@ class JsonFields {
       for (const std::string& path : Texts(paths)) modes[path] = mode;
     }
     return modes;
+  }
+
+  Links Targets(const nlohmann::json& targets_by_path) {
+    Expect(targets_by_path.is_object());
+    Links links;
+    for (const auto& [path, target] : targets_by_path.items()) links[path] = Text(target);
+    return links;
   }
 
   bool Expect(bool holds) { return is_ok_ = is_ok_ && holds; }
@@ -93,6 +107,44 @@ Folder ModeRules::ApplyTo(Files files) const {
   return result;
 }
 
+void Manifest::Describe(const Folder& folder) {
+  file_count = folder.files.size();
+  digest = DigestOf(folder.files);
+  empty_folders = EmptyFoldersOf(folder);
+  links = folder.links;
+  modes = ModeRules::Of(folder.modes);
+  packed_modes.clear();
+  if (Line(PathsByMode(modes.others)).size() <= kListedModesBytesMax) return;
+  modes = {};
+  for (const auto& [path, mode] : folder.modes) packed_modes += ModeText(mode);
+}
+
+absl::Status Manifest::Unpack(const Files& files) {
+  if (packed_modes.empty()) return absl::OkStatus();
+  FileModes unpacked = FolderOf(files).modes;
+  if (packed_modes.size() != kModeDigitCount * unpacked.size()) return MalformedError();
+  size_t offset = 0;
+  for (auto& [path, mode] : unpacked) {
+    const std::optional<FileMode> each = ParseMode(packed_modes.substr(offset, kModeDigitCount));
+    if (!each.has_value()) return MalformedError();
+    mode = *each;
+    offset += kModeDigitCount;
+  }
+  modes = ModeRules::Of(unpacked);
+  packed_modes.clear();
+  return absl::OkStatus();
+}
+
+Folder Manifest::FolderOf(Files files) const {
+  Folder folder = modes.ApplyTo(std::move(files));
+  folder.links = links;
+  std::set<std::string> folders;
+  for (const std::string& path : empty_folders) AddFoldersAbove(path, folders);
+  for (const auto& [path, target] : links) AddFoldersAbove(path, folders);
+  for (const std::string& path : folders) folder.modes[path] = modes.ModeOf(path);
+  return folder;
+}
+
 std::optional<FileMode> ParseMode(absl::string_view text) {
   if (text.size() == 4) absl::ConsumePrefix(&text, "0");
   if (text.size() != 3 || text.find_first_not_of("01234567") != absl::string_view::npos)
@@ -103,7 +155,8 @@ std::optional<FileMode> ParseMode(absl::string_view text) {
 }
 
 std::string ToString(const Manifest& manifest) {
-  return Line({{"format", kManifestFormat},
+  const bool is_plain = manifest.links.empty() && manifest.packed_modes.empty();
+  Json json = {{"format", is_plain ? kFirstManifestFormat : kManifestFormat},
                {"number", manifest.number},
                {"applied_by", manifest.applied_by},
                {"applied_at", manifest.applied_at},
@@ -114,7 +167,13 @@ std::string ToString(const Manifest& manifest) {
                {"file_mode", ModeText(manifest.modes.file)},
                {"folder_mode", ModeText(manifest.modes.folder)},
                {"other_modes", PathsByMode(manifest.modes.others)},
-               {"removed_modes", PathsByMode(manifest.removed_modes)}});
+               {"removed_modes", PathsByMode(manifest.removed_modes)}};
+  if (!manifest.empty_folders.empty()) json["empty_folders"] = manifest.empty_folders;
+  // Json would look for each name among those before it.
+  if (!manifest.links.empty())
+    json["links"] = Json::object_t(manifest.links.begin(), manifest.links.end());
+  if (!manifest.packed_modes.empty()) json["packed_modes"] = manifest.packed_modes;
+  return Line(json);
 }
 
 absl::StatusOr<Manifest> ParseManifest(absl::string_view text) {
@@ -135,9 +194,14 @@ absl::StatusOr<Manifest> ParseManifest(absl::string_view text) {
                               .folder = fields.Mode(json["folder_mode"]),
                               .others = fields.Modes(json["other_modes"])}};
   if (json.contains("removed_modes")) manifest.removed_modes = fields.Modes(json["removed_modes"]);
+  if (json.contains("empty_folders")) {
+    for (std::string& path : fields.Texts(json["empty_folders"]))
+      manifest.empty_folders.insert(std::move(path));
+  }
+  if (json.contains("links")) manifest.links = fields.Targets(json["links"]);
+  if (json.contains("packed_modes")) manifest.packed_modes = fields.Text(json["packed_modes"]);
   if (fields.is_ok()) return manifest;
-  return absl::FailedPreconditionError(absl::StrCat(
-      kManifestPath, " is malformed, or has a mode beyond 0777; slipctl apply writes a new one"));
+  return MalformedError();
 }
 
 std::string DescribeVersion(const Manifest& manifest) {

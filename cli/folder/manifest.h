@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,13 @@ struct ModeRules {
 };
 
 struct Manifest {
+  // Takes all of `folder` but its contents.
+  void Describe(const Folder& folder);
+  // Spells `packed_modes` out, which takes the files of this version.
+  absl::Status Unpack(const Files& files);
+  // Returns the version of `files`.
+  Folder FolderOf(Files files) const;
+
   uint64_t number = 0;
   std::string applied_by;
   std::string applied_at;
@@ -41,6 +49,10 @@ struct Manifest {
   std::string digest;
   ModeRules modes;
   FileModes removed_modes;  // Of private paths that earlier versions had, and this one lacks.
+  std::set<std::string> empty_folders;
+  Links links;
+  // In place of `modes` where those would not fit in a value: three digits for each path.
+  std::string packed_modes;
 };
 
 // Takes "644" or "0644", up to kModeMax.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
@@ -38,10 +39,56 @@ TEST(ManifestTest, RefusesWrongTypesAndModes) {
         ParseManifest(absl::StrReplaceAll(kFormatOne, {{from, to}})).status()))
         << from;
   }
-  EXPECT_TRUE(absl::IsUnimplemented(ParseManifest(R"({"format":2})").status()));
+  EXPECT_TRUE(absl::IsUnimplemented(ParseManifest(R"({"format":3})").status()));
   EXPECT_FALSE(
       ParseManifest(R"({"changed":)" + std::string(100'000, '[') + std::string(100'000, ']') + "}")
           .ok());
+}
+
+// Returns what a host makes of the manifest of `folder`.
+Folder AtHost(const Folder& folder, const char* format) {
+  Manifest sent;
+  sent.Describe(folder);
+  const std::string text = ToString(sent);
+  EXPECT_THAT(text, testing::StartsWith(absl::StrCat(R"({"format":)", format)));
+  EXPECT_LT(text.size(), 1 << 20);
+  Manifest got = ParseManifest(text).value_or(Manifest());
+  EXPECT_OK(got.Unpack(folder.files));
+  return got.FolderOf(folder.files);
+}
+
+TEST(ManifestTest, NeedsTheSecondFormatForLinksButNotForEmptyFolders) {
+  Folder folder{.files = {{"a", Content("")}},
+                .modes = {{"./", 0755}, {"a", 0644}, {"d/", 0755}, {"d/e/", 0700}}};
+  EXPECT_EQ(AtHost(folder, "1").modes, folder.modes);
+  folder.links = {{"d/link", "../a"}};
+  EXPECT_EQ(AtHost(folder, "2").links, folder.links);
+}
+
+TEST(ManifestTest, HoldsAllFilesWithAnyModes) {
+  Folder folder{.files = {}, .modes = {{"./", 0755}}};
+  const Content content("");
+  for (FileMode number = 0; number < kFolderFilesMax; ++number) {
+    const std::string path = absl::StrCat("a file with a name of some length ", number);
+    folder.files.emplace(path, content);
+    folder.modes[path] = 0400 + number % 0400;
+  }
+  EXPECT_TRUE(AtHost(folder, "2").modes == folder.modes);
+}
+
+TEST(ManifestTest, LetsNoPathLeadThroughALinkOrAFile) {
+  const Files files = {{"a", Content("")}, {"d/b", Content("")}};
+  for (const char* more :
+       {R"("links":{"d":"/etc"})", R"("links":{"a":"b"})", R"("links":{"l":"/","l/x":"y"})",
+        R"("links":{"../l":"a"})", R"("links":{"a/l":"b"})", R"("links":{"l":""})",
+        R"("links":{"l":"/"},"empty_folders":["l/x/"])", R"("empty_folders":["../x/"])",
+        R"("empty_folders":["/x/"])", R"("empty_folders":["a/"])"}) {
+    const absl::StatusOr<Manifest> manifest =
+        ParseManifest(absl::StrReplaceAll(kFormatOne, {{R"("unknown":[])", more}}));
+    ASSERT_OK(manifest.status());
+    EXPECT_THAT(FaultsOfFolder(manifest->FolderOf(files)), testing::Not(testing::IsEmpty()))
+        << more;
+  }
 }
 
 TEST(ManifestTest, WhateverItTakesAfterOneWrongByteSurvivesBeingWritten) {

@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <optional>
 #include <system_error>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
@@ -31,7 +32,7 @@ std::optional<std::string> BehindTop(const std::string& pattern, const std::stri
 
 }  // namespace
 
-absl::StatusOr<Folder> ReadSource(const std::string& top, const std::vector<std::string>& patterns,
+absl::StatusOr<Source> ReadSource(const std::string& top, const std::vector<std::string>& patterns,
                                   const std::vector<std::string>& environment) {
   std::vector<Exclusion> excluded = {Exclusion(".git")};
   for (const std::string& pattern : patterns) {
@@ -46,7 +47,9 @@ absl::StatusOr<Folder> ReadSource(const std::string& top, const std::vector<std:
   // If the reads agree, they show the files as they are now, and so outside of any checkout.
   SLIP_RETURN_IF_ERROR(AwaitGit(top, environment));
   SLIP_ASSIGN_OR_RETURN(Folder second, ReadFolder(top, excluded));
-  if (DigestOf(second.files) == digest && second.modes == first.modes) return second;
+  if (DigestOf(second.files) == digest && second.modes == first.modes &&
+      second.links == first.links)
+    return SettleModes(std::move(second));
   return absl::FailedPreconditionError(
       absl::StrCat("nothing was changed: another program is writing to ", Escape(top),
                    "; apply again when it has ended, or exclude its files"));

@@ -27,8 +27,7 @@ absl::StatusOr<SyncOptions> SyncCommand::ParseOptions() const {
   const std::optional<FileMode> mode = ParseMode(mode_text_);
   if (!mode.has_value() || (*mode & 0400) == 0)
     return UsageError("--mode: write three octal digits from 400 to 777, such as 644");
-  // Whoever may read the files may enter the folders.
-  options.modes = {.file = *mode, .folder = *mode | (*mode & 0444) >> 2};
+  options.modes = {.file = *mode, .folder = FolderModeFor(*mode)};
   return options;
 }
 
@@ -43,8 +42,9 @@ void SyncCommand::Register(CommandLine& line) {
                     "After a failed check it keeps the last good version. A failed --exec is\n"
                     "tried again.\n\n"
                     "Both commands run with /bin/sh. $SLIPCTL_DIR is the staged folder for\n"
-                    "--check, and DIR for --exec. DIR must be absent, empty, or made by sync.\n"
-                    "The default timeout is 10s.",
+                    "--check, and DIR for --exec. As root, --check also finds the staged folder\n"
+                    "at DIR; $SLIPCTL_CURRENT is the old one. DIR must be absent, empty, or made\n"
+                    "by sync. The default timeout is 10s.",
                 .examples = {"slipctl sync app --prefix config/app/ --once",
                              "slipctl sync www --prefix config/www/ --check 'nginx -t -c "
                              "$SLIPCTL_DIR/nginx.conf'",
@@ -73,6 +73,11 @@ void SyncCommand::Register(CommandLine& line) {
       "End either command after so long (default 5m)");
   sync.add_flag("--once", options_.is_once, "Exit after the present version");
   sync.add_flag("--allow-empty", options_.allows_empty, "Accept a version without files");
+  sync.add_flag("--allow-outside-links", options_.allows_outside_links,
+                "Accept links that lead out of DIR");
+  sync.add_flag("--switch-prefix", options_.switches_prefix, "Replace the files of another prefix");
+  sync.add_flag("--no-namespace", options_.shuns_namespace,
+                "Let --check see the old folder at DIR");
   sync.add_flag("--no-manifest", options_.ignores_manifest, "Take any keys once they are quiet");
   add("--quiet-time", "DURATION", quiet_time_text_,
       "With --no-manifest: for how long (default 2s)");

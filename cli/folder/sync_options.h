@@ -17,6 +17,9 @@ struct SyncOptions {
   absl::Duration time_limit = absl::Minutes(5);  // Of either.
   bool is_once = false;
   bool allows_empty = false;
+  bool allows_outside_links = false;
+  bool switches_prefix = false;
+  bool shuns_namespace = false;
   // Then the keys are a version once they were quiet for so long, and get these modes.
   bool ignores_manifest = false;
   absl::Duration quiet_time;

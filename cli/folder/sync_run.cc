@@ -16,6 +16,7 @@
 #include "cli/client/client.h"
 #include "cli/client/outcome.h"
 #include "cli/folder/broken_pipe.h"
+#include "cli/folder/first_process.h"
 #include "cli/folder/installer.h"
 #include "cli/folder/key_feed.h"
 #include "cli/lock/boot_clock.h"
@@ -192,9 +193,12 @@ absl::StatusOr<std::unique_ptr<Client>> ConnectToCurrentNode(const std::string& 
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Client> client, ConnectAt(v1::LEVEL_QUORUM, session));
   const absl::Status status =
       client->RootOfPrefix(prefix + kManifestPath, session.timeout).status();
-  if (status.ok()) return client;
   if (absl::IsPermissionDenied(status)) return status;
-  installer.Say("warning: there may be a newer version: " + DescribeError(status));
+  const absl::Status current =
+      status.ok() ? CheckEdgeIsCurrent(prefix, session.timeout, *client) : status;
+  if (current.ok()) return client;
+  installer.Say("warning: there may be a newer version: " + DescribeError(current));
+  if (status.ok()) return client;
   return Client::Connect(session.nodes, session.timeout);
 }
 
@@ -219,17 +223,21 @@ absl::Status SyncOnce(const SyncOptions& options, const Session& session, Instal
     status =
         WithMessage(status, absl::StrCat(status.message(), installer.DescribeDifference(*keys)));
   if (installer.is_command_due()) status.Update(installer.RunCommand());
+  if (!options.ignores_manifest && keys.has_value() && !keys->manifest.empty())
+    installer.reporter().SendLast(*client);
   return status;
 }
 
 }  // namespace
 
 absl::Status Sync(const SyncOptions& options, Session& session) {
+  ServeAsInitIfFirst();
   OutliveReaders();
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Installer> installer,
                         Installer::Open(&options, &session));
   if (options.is_once) return SyncOnce(options, session, *installer);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<KeyFeed> feed, KeyFeed::Open(options.prefix));
+  if (!options.ignores_manifest) installer->reporter().Start();
   std::thread keeper([&] { Keeper(&options, &session, feed.get(), installer.get()).Run(); });
   const absl::Status status = FeedFromWatch(options.prefix, session, *feed, *installer);
   feed->End();

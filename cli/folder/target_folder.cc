@@ -18,6 +18,7 @@
 #include "absl/time/clock.h"
 #include "base/digest.h"
 #include "base/status_macros.h"
+#include "cli/folder/bystanders.h"
 #include "cli/folder/folder_io.h"
 #include "cli/snapshot/snapshot_words.h"
 #include "cli/terminal/json.h"
@@ -38,6 +39,8 @@ bool IsThere(const std::string& path) { return ::access(path.c_str(), F_OK) == 0
 std::string FingerprintOf(const Folder& folder) {
   std::string text = DigestOf(folder.files);
   for (const auto& [path, mode] : folder.modes) absl::StrAppend(&text, " ", mode);
+  for (const std::string& path : EmptyFoldersOf(folder)) text += '\0' + path;
+  for (const auto& [path, target] : folder.links) text += '\0' + path + '\0' + target;
   return base::ToHex(base::Sha256(text));
 }
 
@@ -76,6 +79,14 @@ absl::Status SyncFolder(const std::string& path) {
   return ::fsync(folder) == 0 ? absl::OkStatus() : DiskError("flush", path);
 }
 
+std::set<std::string> TextsOf(const nlohmann::json& json) {
+  std::set<std::string> texts;
+  for (const nlohmann::json& each : json) {
+    if (each.is_string()) texts.insert(each.get<std::string>());
+  }
+  return texts;
+}
+
 // Puts errno in words.
 absl::Status SwapError(const std::string& path) {
   if (errno == EINVAL)
@@ -87,20 +98,37 @@ absl::Status SwapError(const std::string& path) {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<TargetFolder>> TargetFolder::Open(const std::string& path, Say say) {
-  SLIP_ASSIGN_OR_RETURN(const std::string absolute, AbsolutePath(path));
+absl::StatusOr<std::unique_ptr<TargetFolder>> TargetFolder::Open(const SyncOptions& options,
+                                                                 Say say) {
+  SLIP_ASSIGN_OR_RETURN(const std::string absolute, AbsolutePath(options.directory));
   SLIP_RETURN_IF_ERROR(CheckPlace(absolute));
-  std::unique_ptr<TargetFolder> target(new TargetFolder(absolute, std::move(say)));
+  std::unique_ptr<TargetFolder> target(new TargetFolder(absolute, options.prefix, std::move(say)));
   // A mistyped path is to get nothing beside it.
   if (!IsThere(target->home_)) SLIP_RETURN_IF_ERROR(target->Claim().status());
   SLIP_RETURN_IF_ERROR(target->LockHome());
   SLIP_RETURN_IF_ERROR(target->Load());
   SLIP_RETURN_IF_ERROR(target->Claim().status());
+  SLIP_RETURN_IF_ERROR(target->CheckPrefix(options));
+  // A crash has come in a swap, so this may be the folder that was in place.
+  if (target->state_.version.empty() && !target->state_.paths.empty())
+    SLIP_RETURN_IF_ERROR(target->Rescue(target->staged_));
   return target;
 }
 
-TargetFolder::TargetFolder(const std::string& path, Say say)
+absl::Status TargetFolder::CheckPrefix(const SyncOptions& options) {
+  if (state_.prefix.empty() || state_.prefix == prefix_) return absl::OkStatus();
+  if (IsThere(path_) && !options.switches_prefix) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(Escape(path_), " has the files of \"", state_.prefix,
+                     "\"; name another folder, or add --switch-prefix"));
+  }
+  state_.number = 0;  // Each prefix counts for itself.
+  return absl::OkStatus();
+}
+
+TargetFolder::TargetFolder(const std::string& path, const std::string& prefix, Say say)
     : path_(path),
+      prefix_(Escape(prefix)),
       home_(HomeOf(path)),
       staged_(home_ + "/staged"),
       previous_(home_ + "/previous"),
@@ -151,14 +179,15 @@ absl::Status TargetFolder::Load() {
         absl::StrCat(Escape(path), " is damaged, or of a later slipctl; remove it, and move ",
                      Escape(path_), " away"));
   }
-  state_ = {.version = json["version"],
+  state_ = {.own = TextsOf(json["own"]),
+            .version = json["version"],
             .access = json["access"].is_string() ? json["access"].get<std::string>() : "",
             .number = json["number"],
             .top_mode_max = json["top_mode_max"],
-            .is_command_due = json["command_due"] != false};
-  for (const nlohmann::json& mark : json["own"]) {
-    if (mark.is_string()) state_.own.insert(mark.get<std::string>());
-  }
+            .is_command_due = json["command_due"] != false,
+            .prefix = json["prefix"].is_string() ? json["prefix"].get<std::string>() : "",
+            .paths = TextsOf(json["paths"]),
+            .earlier_paths = TextsOf(json["earlier_paths"])};
   return absl::OkStatus();
 }
 
@@ -169,7 +198,10 @@ absl::Status TargetFolder::Save(State state) {
                   {"access", state.access},
                   {"number", state.number},
                   {"top_mode_max", state.top_mode_max},
-                  {"command_due", state.is_command_due}};
+                  {"command_due", state.is_command_due},
+                  {"prefix", state.prefix},
+                  {"paths", state.paths},
+                  {"earlier_paths", state.earlier_paths}};
   SLIP_RETURN_IF_ERROR(
       WriteFile(home_ + "/state", Line(json), OnExisting::kReplace, Readers::kOwner));
   state_ = std::move(state);
@@ -185,6 +217,8 @@ absl::StatusOr<std::set<std::string>> TargetFolder::Claim() {
   if (S_ISDIR(facts.st_mode)) {
     const absl::StatusOr<Folder> found =
         state_.own.empty() ? absl::NotFoundError("") : ReadFolder(path_);
+    if (found.ok() && state_.paths.empty() && state_.own.contains(DigestOf(found->files)))
+      state_.paths = InventoryOf(ModeRules().ApplyTo(found->files));
     const std::set<std::string> marks = MarksOf(path_, found.ok() ? &*found : nullptr);
     for (const std::string& mark : marks) {
       if (state_.own.contains(mark)) return marks;
@@ -196,7 +230,8 @@ absl::StatusOr<std::set<std::string>> TargetFolder::Claim() {
                          " has another owner or group than sync would give it; "
                          "remove it, and let --check run chown"));
       }
-      state_.top_mode_max = (facts.st_mode & kModeMax) | kPrivateFolderMode;
+      if (!IsPlaceholder(facts))
+        state_.top_mode_max = (facts.st_mode & kModeMax) | kPrivateFolderMode;
       return std::set<std::string>();
     }
   }
@@ -210,17 +245,20 @@ absl::StatusOr<TargetFolder::Outcome> TargetFolder::Install(Folder folder, uint6
   SLIP_RETURN_IF_ERROR(LockHome());
   SLIP_ASSIGN_OR_RETURN(const std::set<std::string> marks, Claim());
   folder.modes[kTopPath] &= state_.top_mode_max;
-  Drift drift = FindDrift(path_, folder.files);
+  Drift drift = FindDrift(path_, folder);
   const bool is_known = FingerprintOf(folder) == state_.version;
-  const std::string access = AccessTo(path_, folder.modes);
+  // A path that has changed may lead through a link.
+  const std::string access = drift.changed.empty() ? AccessTo(path_, folder.modes) : "";
   if (is_known && IsThere(path_) && drift.changed.empty() &&
       (drift.foreign.empty() || modes_.has_value()) && !NeedsAccessRestored(access)) {
-    modes_ = std::move(folder.modes);
+    modes_ = folder.modes;
     if (!drift.foreign.empty() && !std::exchange(has_told_of_foreign_, true))
-      say_("the next version will remove what others have put into the folder: " +
+      say_("the next version will set aside what others have put into the folder: " +
            NamePaths(drift.foreign));
     State next = state_;
     next.number = number;
+    next.prefix = prefix_;
+    next.paths = InventoryOf(folder);
     if (drift.foreign.empty()) next.own = marks;
     if (next != state_ || !IsThere(home_ + "/state")) SLIP_RETURN_IF_ERROR(Save(next));
     return Outcome::kUnchanged;
@@ -251,6 +289,8 @@ bool TargetFolder::NeedsAccessRestored(const std::string& access) {
 
 absl::Status TargetFolder::Stage(const Folder& folder, const std::set<std::string>& changed,
                                  Check check) const {
+  // A process that works in it may have added something.
+  if (!state_.earlier_paths.empty()) SLIP_RETURN_IF_ERROR(Rescue(previous_));
   SLIP_RETURN_IF_ERROR(Discard(previous_));
   SLIP_RETURN_IF_ERROR(Discard(staged_));
   if (absl::Status status = WriteFolder(folder, staged_); !status.ok()) {
@@ -264,15 +304,16 @@ absl::Status TargetFolder::Stage(const Folder& folder, const std::set<std::strin
     if (::utimensat(AT_FDCWD, (staged_ + "/" + path).c_str(), times, 0) != 0)
       return DiskError("date", path);
   }
-  SLIP_RETURN_IF_ERROR(check(staged_));
+  SLIP_RETURN_IF_ERROR(check({.staged = staged_, .target = path_, .current = home_ + "/current"}));
   // No folder can be moved to another parent without the right to write to it.
   if (!OpenToOwner(staged_)) return DiskError("move", staged_);
-  const Drift drift = FindDrift(staged_, folder.files);
+  const Drift drift = FindDrift(staged_, folder);
   if (!drift.changed.empty())
     return absl::FailedPreconditionError(
         absl::StrCat("--check has changed ", NamePaths(drift.changed),
                      ", which it must not, or the modes do not let sync read that"));
-  // A check may leave a log or a cache behind.
+  if (!drift.foreign.empty())
+    say_("what --check has left in the folder is removed: " + NamePaths(drift.foreign));
   for (const std::string& path : drift.foreign)
     SLIP_RETURN_IF_ERROR(RemoveFolder(staged_ + "/" + path));
   return ::syncfs(home_descriptor_) == 0 ? absl::OkStatus() : DiskError("flush", staged_);
@@ -283,9 +324,15 @@ absl::Status TargetFolder::Swap(const Folder& folder, uint64_t number) {
   State next{.access = AccessTo(staged_, folder.modes),
              .number = number,
              .top_mode_max = state_.top_mode_max,
-             .is_command_due = true};
+             .is_command_due = true,
+             .prefix = prefix_,
+             .paths = InventoryOf(folder)};
   SLIP_ASSIGN_OR_RETURN(next.own, Claim());  // The check may have taken long.
   next.own.merge(MarksOf(staged_, &folder));
+  next.earlier_paths = state_.paths;
+  // After a crash in the last swap, either version may be in place.
+  if (state_.version.empty())
+    next.earlier_paths.insert(state_.earlier_paths.begin(), state_.earlier_paths.end());
   SLIP_RETURN_IF_ERROR(Save(next));
   const bool replaces = IsThere(path_);
   // The old folder gets another parent too, and the command may have made it read-only.
@@ -300,17 +347,33 @@ absl::Status TargetFolder::Swap(const Folder& folder, uint64_t number) {
   if (replaces && std::rename(staged_.c_str(), previous_.c_str()) != 0)
     status.Update(DiskError("rename", staged_));
   state_.version = FingerprintOf(folder);
+  status.Update(Rescue(previous_));
   status.Update(Save(state_));
   if (!status.ok()) say_(absl::StrCat("the version is in place, but sync ", status.message()));
   return absl::OkStatus();
 }
 
+absl::Status TargetFolder::Rescue(const std::string& old) const {
+  Inventory known = state_.paths;
+  known.insert(state_.earlier_paths.begin(), state_.earlier_paths.end());
+  const std::set<std::string> unknown = FindUnknown(old, known);
+  if (unknown.empty()) return absl::OkStatus();
+  const absl::StatusOr<std::string> aside = SetAside(old, unknown, home_ + "/aside");
+  if (!aside.ok()) return Leave(old, aside.status());
+  say_(absl::StrCat("what others have put into the folder is set aside in ", Escape(*aside), ": ",
+                    NamePaths(unknown)));
+  return absl::OkStatus();
+}
+
 absl::Status TargetFolder::Discard(const std::string& path) const {
   const absl::Status removed = RemoveFolder(path);
-  if (removed.ok()) return removed;
+  return removed.ok() ? removed : Leave(path, removed);
+}
+
+absl::Status TargetFolder::Leave(const std::string& path, const absl::Status& why) const {
   const std::string aside = absl::StrCat(home_, "/left-", absl::ToUnixMicros(absl::Now()));
-  if (std::rename(path.c_str(), aside.c_str()) != 0) return removed;
-  say_(absl::StrCat(removed.message(), "; it is left for you as ", Escape(aside)));
+  if (std::rename(path.c_str(), aside.c_str()) != 0) return why;
+  say_(absl::StrCat(why.message(), "; it is left for you as ", Escape(aside)));
   return absl::OkStatus();
 }
 

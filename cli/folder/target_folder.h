@@ -14,7 +14,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "cli/folder/check_view.h"
 #include "cli/folder/folder.h"
+#include "cli/folder/folder_io.h"
+#include "cli/folder/sync_options.h"
 
 namespace slipstream::cli {
 
@@ -22,17 +25,18 @@ namespace slipstream::cli {
 class TargetFolder {
  public:
   enum class Outcome { kUnchanged, kInstalled, kRestored };
-  using Check = absl::FunctionRef<absl::Status(const std::string&)>;
+  using Check = absl::FunctionRef<absl::Status(const CheckView&)>;
   using Say = std::function<void(absl::string_view)>;
 
-  // Locks it. FAILED_PRECONDITION if another sync has, or if `path` holds what no sync has made.
-  static absl::StatusOr<std::unique_ptr<TargetFolder>> Open(const std::string& path, Say say);
+  // Locks it. FAILED_PRECONDITION if another sync has, or if the folder holds what no sync has
+  // made, or the files of another prefix.
+  static absl::StatusOr<std::unique_ptr<TargetFolder>> Open(const SyncOptions& options, Say say);
   ~TargetFolder();
   TargetFolder(const TargetFolder&) = delete;
   TargetFolder& operator=(const TargetFolder&) = delete;
 
-  // Puts `folder` in place, unless it is there. `number` is that of its manifest. `check` gets the
-  // path of the staged folder, and its error leaves the old one.
+  // Puts `folder` in place, unless it is there. `number` is that of its manifest. An error of
+  // `check` leaves the old one. What others have put into that is set aside.
   //
   // Files that others have added count as a difference only the first time, and so do other modes
   // or owners. A program that causes these would else be reloaded without end.
@@ -59,13 +63,17 @@ class TargetFolder {
     uint64_t number = 0;
     FileMode top_mode_max = kModeMax;
     bool is_command_due = false;
+    std::string prefix = {};  // Escaped. Empty of version 0.5.0, as the next two.
+    Inventory paths = {};
+    Inventory earlier_paths = {};  // Of the folder before.
   };
 
-  TargetFolder(const std::string& path, Say say);
+  TargetFolder(const std::string& path, const std::string& prefix, Say say);
 
   absl::Status LockHome();
   absl::Status Load();
   absl::Status Save(State state);
+  absl::Status CheckPrefix(const SyncOptions& options);
   // Returns the marks of what is in place, if that may be replaced.
   absl::StatusOr<std::set<std::string>> Claim();
   // Returns whether modes or owners have changed, and are to be restored.
@@ -73,10 +81,14 @@ class TargetFolder {
   // Files that are not `changed` keep their times, which caches go by.
   absl::Status Stage(const Folder& folder, const std::set<std::string>& changed, Check check) const;
   absl::Status Swap(const Folder& folder, uint64_t number);
-  // Removes a folder of the home, or else puts it aside.
+  // Sets aside what a folder that was in place has beside its version.
+  absl::Status Rescue(const std::string& old) const;
+  // Removes a folder of the home, or else leaves it under another name.
   absl::Status Discard(const std::string& path) const;
+  absl::Status Leave(const std::string& path, const absl::Status& why) const;
 
   const std::string path_;
+  const std::string prefix_;
   const std::string home_;  // Beside it, with the state and the staged folder.
   const std::string staged_;
   const std::string previous_;

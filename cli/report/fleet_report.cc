@@ -156,6 +156,12 @@ std::string EdgesText(const v1::ListEdgesResponse& fleet, absl::Time now) {
       ++agreeing_count;
     if (!edge.problem().empty())
       problems += Wrap(absl::StrCat(label, ": ", Escape(edge.problem())), "- ");
+    for (const v1::FolderHost& host : edge.report().folders()) {
+      if (host.report().refused_version().empty()) continue;
+      problems += Wrap(absl::StrCat(label, ": refuses version ", host.report().refused_number(),
+                                    " of ", Quote(host.report().prefix())),
+                       "- ");
+    }
   }
   return absl::StrCat(
       table.Render(), "\n", problems, FormatCount(fleet.edges_size(), "edge", "edges"), ": ",

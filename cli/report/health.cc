@@ -21,6 +21,7 @@
 #include "cli/report/fleet_report.h"
 #include "cli/report/mirror_report.h"
 #include "cli/report/redis_report.h"
+#include "cli/report/rollout_report.h"
 #include "cli/report/verdict.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/text.h"
@@ -410,6 +411,12 @@ Health Examine(NodeAnswers answers) {
   } else if (health.tasks.empty() && !absl::IsUnimplemented(answers.fleet.status())) {
     health.tasks.push_back(absl::StrCat("Whether an edge needs attention could not be found out: ",
                                         answers.fleet.status().message(), "."));
+  }
+  if (answers.rollouts.ok()) {
+    ExamineRollouts(*answers.rollouts, health);
+  } else if (health.tasks.empty() && !absl::IsUnimplemented(answers.rollouts.status())) {
+    health.tasks.push_back(absl::StrCat("Whether hosts run their folders could not be found out: ",
+                                        answers.rollouts.status().message(), "."));
   }
   return health;
 }

@@ -19,6 +19,7 @@ struct NodeAnswers {
   v1::RootResponse roots_before;  // and the one before it, if it was asked twice.
   absl::StatusOr<v1::ListEdgesResponse> fleet = v1::ListEdgesResponse();
   std::map<std::string, uint64_t> replaced_counts = {};  // As in Offers.
+  absl::StatusOr<v1::ListRolloutsResponse> rollouts = v1::ListRolloutsResponse();
 };
 
 struct Health {

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "base/status_macros.h"
 
 namespace slipstream::cli {
@@ -53,6 +54,7 @@ absl::Status CheckKind(absl::string_view text) {
 }
 
 absl::Status CheckEndpoint(absl::string_view text) {
+  if (IsUnixSocket(text)) return absl::OkStatus();
   SLIP_RETURN_IF_ERROR(CheckKind(text));
   if (IsNumber(text)) return WrongEndpoint(text, "has no host", absl::StrCat("127.0.0.1:", text));
   const size_t colon = text.rfind(':');
@@ -74,6 +76,10 @@ absl::Status CheckEndpoint(absl::string_view text) {
 }
 
 }  // namespace
+
+bool IsUnixSocket(absl::string_view endpoint) {
+  return absl::ConsumePrefix(&endpoint, "unix:") && !endpoint.empty() && !IsNumber(endpoint);
+}
 
 absl::StatusOr<std::vector<std::string>> ParseEndpoints(absl::string_view text) {
   std::vector<std::string> endpoints;

@@ -10,9 +10,12 @@
 
 namespace slipstream::cli {
 
-// Parses "HOST:PORT,HOST:PORT"; an IPv6 host stands in brackets. At least one; repeated ones count
+// Parses "HOST:PORT,unix:PATH"; an IPv6 host stands in brackets. At least one; repeated ones count
 // once. INVALID_ARGUMENT naming the part that is wrong.
 absl::StatusOr<std::vector<std::string>> ParseEndpoints(absl::string_view text);
+
+// Returns whether `endpoint` is "unix:PATH", and not a port of a host with that name.
+bool IsUnixSocket(absl::string_view endpoint);
 
 }  // namespace slipstream::cli
 

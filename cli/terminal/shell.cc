@@ -51,7 +51,7 @@ absl::Status Fill(int descriptor, absl::string_view bytes) {
 
 // Starts `command` as the leader of a new process group, which has its id.
 absl::StatusOr<pid_t> Spawn(const std::string& command, std::vector<std::string> environment,
-                            int input) {
+                            int input, int output = -1) {
   std::vector<std::string> arguments = {"sh", "-c", command};
   posix_spawn_file_actions_t actions;
   int error = ::posix_spawn_file_actions_init(&actions);
@@ -61,6 +61,10 @@ absl::StatusOr<pid_t> Spawn(const std::string& command, std::vector<std::string>
   if (error = ::posix_spawnattr_init(&attributes); error == 0) {
     error = ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
     if (error == 0) error = ::posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO);
+    for (const int stream : {STDOUT_FILENO, STDERR_FILENO}) {
+      if (error == 0 && output >= 0)
+        error = ::posix_spawn_file_actions_adddup2(&actions, output, stream);
+    }
     if (error == 0) {
       error = ::posix_spawn(&child, "/bin/sh", &actions, &attributes, PointersTo(arguments).data(),
                             PointersTo(environment).data());
@@ -181,14 +185,15 @@ Shell::~Shell() {
 
 absl::Status Shell::Run(const std::string& command,
                         const std::map<std::string, std::string>& variables,
-                        absl::string_view input, absl::Duration time_max) {
+                        absl::string_view input, absl::Duration time_max, int output) {
   // A pipe would break if the command did not read, and give it a part if this process died.
   const int descriptor = ::memfd_create("input", MFD_CLOEXEC);
   if (descriptor < 0) return CannotRun(errno);
   absl::Status status = Fill(descriptor, input);
   const Interrupt interrupt;
   const absl::StatusOr<pid_t> group =
-      status.ok() ? Spawn(command, WithVariables(environment_, variables), descriptor) : status;
+      status.ok() ? Spawn(command, WithVariables(environment_, variables), descriptor, output)
+                  : status;
   ::close(descriptor);
   status = group.status();
   if (group.ok()) {

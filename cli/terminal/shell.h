@@ -41,11 +41,13 @@ class Shell {
   // Runs `command` with /bin/sh and waits for it. Its environment also has
   // `variables`, which hold no byte 0. Its standard input is `input`, which it need not read.
   // UNKNOWN, saying how it ended, unless it exits with 0. It is ended after about `time_max`.
+  // What it prints goes to the descriptor `output`, unless that is negative.
   //
   // SIGINT and SIGTERM are passed on to its group, and end this process when that is gone. No
   // Interrupt may exist meanwhile.
   absl::Status Run(const std::string& command, const std::map<std::string, std::string>& variables,
-                   absl::string_view input, absl::Duration time_max = absl::InfiniteDuration());
+                   absl::string_view input, absl::Duration time_max = absl::InfiniteDuration(),
+                   int output = -1);
 
  private:
   Shell(std::vector<std::string> environment, pid_t guard, int guard_socket)

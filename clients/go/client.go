@@ -20,7 +20,7 @@ const (
 
 // Config holds the settings of a [Client]. Only Endpoints is needed.
 type Config struct {
-	// Endpoints has HOST:PORT of some nodes, the nearest one first.
+	// Endpoints has HOST:PORT or unix:PATH of some nodes, the nearest one first.
 	Endpoints []string
 	// TLSDir is the directory with ca.crt, tls.crt, tls.key and perhaps revoked.crl. The client
 	// takes up new files by itself. If TLSDir is empty, the client speaks no TLS.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -50,11 +51,14 @@ func newConnection(
 ) (*connection, error) {
 	// Debian's gRPC has neither NewClient nor the package insecure, and 1.x keeps the older names.
 	security := grpc.WithInsecure()
-	if config != nil {
+	target := endpoint
+	if socketPath(endpoint) != "" {
+		target = "localhost"
+	} else if config != nil {
 		security = grpc.WithTransportCredentials(credentials.NewTLS(config))
 	}
 	// Without a resolver, no DNS record can bring a policy that repeats calls.
-	channel, err := grpc.Dial("passthrough:///"+endpoint, security,
+	channel, err := grpc.Dial("passthrough:///"+target, security,
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
 			return dial(ctx, endpoint, shuffles)
 		}),
@@ -77,8 +81,20 @@ func newConnection(
 	}, nil
 }
 
+// socketPath returns the PATH of the endpoint unix:PATH, and "" for HOST:PORT.
+func socketPath(endpoint string) string {
+	path := strings.TrimPrefix(endpoint, "unix:")
+	if path == endpoint || strings.Trim(path, "0123456789") == "" {
+		return ""
+	}
+	return path
+}
+
 // dial resolves the endpoint's name, and connects to the first of its addresses that answers.
 func dial(ctx context.Context, endpoint string, shuffles bool) (net.Conn, error) {
+	if path := socketPath(endpoint); path != "" {
+		return new(net.Dialer).DialContext(ctx, "unix", path)
+	}
 	host, port, err := net.SplitHostPort(endpoint)
 	if err != nil {
 		return nil, err

@@ -41,6 +41,9 @@ func newPool(endpoints []string, tlsDir string) (*pool, *Error) {
 		return nil, argumentError("a client needs at least one endpoint")
 	}
 	for _, endpoint := range endpoints {
+		if socketPath(endpoint) != "" {
+			continue
+		}
 		if host, port, err := net.SplitHostPort(endpoint); err != nil || host == "" || port == "" {
 			return nil, argumentError("an endpoint is HOST:PORT, not %q", endpoint)
 		}

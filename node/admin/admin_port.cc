@@ -58,10 +58,11 @@ AdminPort::AdminPort(Endpoint endpoint, const TransportSecurity* security)
                .path = "/",
                .about = "the status page, for a browser",
                .handle = [this](const HttpRequest&) { return page_.html(); }});
-  router_.Add({.method = "GET",
-               .path = "/page.json",
-               .about = "what the status page shows",
-               .handle = [this](const HttpRequest&) { return page_.AnswerState(); }});
+  router_.Add(
+      {.method = "GET",
+       .path = "/page.json",
+       .about = "what the status page shows",
+       .handle = [this](const HttpRequest& request) { return page_.AnswerState(request); }});
   router_.Add({.method = "GET",
                .path = "/page.caller",
                .about = "who looks at the status page",

@@ -22,6 +22,7 @@
 #include "node/edge/fleet.h"
 #include "node/edge/hub_certificate.h"
 #include "node/edge/mirror_status.h"
+#include "node/edge/rollouts.h"
 #include "node/redis/port/port.h"
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_view.h"
@@ -423,6 +424,13 @@ void AddFleetMetrics(const Serving& serving, MetricsText& text) {
   text.BeginGauge("slipstream_edges_oldest_seen_timestamp_seconds",
                   "When the edge that has been away longest was last heard.");
   if (is_hub) text.Add(absl::FromUnixMillis(static_cast<int64_t>(counts.first_seen_at_ms)));
+  text.BeginGauge("slipstream_folder_hosts",
+                  "The hosts of applied folders, by how they stand to the present version.");
+  const bool has_hosts = !counts.hosts_by_state.empty();
+  for (int state = v1::HOST_STATE_REFUSES; has_hosts && state <= v1::HostState_MAX; ++state) {
+    const auto each = static_cast<v1::HostState>(state);
+    text.Add(counts.hosts_by_state[each], {{"state", HostStateName(each)}});
+  }
 }
 
 void AddRedisMetrics(const Serving& serving, MetricsText& text) {

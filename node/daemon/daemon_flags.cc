@@ -279,8 +279,12 @@ void AddFlags(CLI::App& app, FlagTexts& texts) {
   app.add_option(
          "--listen", texts.listen,
          "Where to listen: at all addresses of HOST. 0.0.0.0: all of IPv4, [::]: of IPv6 too;\n"
-         "port 0: a free one.\nDefault: 127.0.0.1:7400")
+         "port 0: a free one. none: only at --listen-unix.\nDefault: 127.0.0.1:7400")
       ->type_name("HOST:PORT");
+  app.add_option("--listen-unix", texts.listen_unix,
+                 "A Unix socket to listen at too. The node's user and group may do everything\n"
+                 "there, without a certificate.\nDefault: none")
+      ->type_name("PATH");
   app.add_option("--config", texts.config, "A file with options, in TOML.\nDefault: none")
       ->type_name("FILE")
       ->configurable(false);

@@ -299,10 +299,25 @@ absl::Status SetMembers(const FlagTexts& texts, const Endpoint& listen, ReplicaO
   return absl::OkStatus();
 }
 
+absl::Status SetListen(const FlagTexts& texts, ServerOptions& server) {
+  server.socket_path = texts.listen_unix;
+  server.has_port = texts.listen != "none";
+  if (server.has_port) {
+    absl::StatusOr<Endpoint> listen = ParseEndpoint(texts.listen);
+    if (!listen.ok()) return Invalid("--listen", listen.status().message());
+    server.listen = *std::move(listen);
+    return absl::OkStatus();
+  }
+  if (texts.listen_unix.empty()) return Invalid("--listen", "none needs --listen-unix");
+  if (!texts.peers.empty() || !texts.join.empty())
+    return Invalid("--listen", "a member of a cluster needs a port");
+  // The default port stays in the node's name. With no host, it equals no other address.
+  server.listen.host.clear();
+  return absl::OkStatus();
+}
+
 absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
-  absl::StatusOr<Endpoint> listen = ParseEndpoint(texts.listen);
-  if (!listen.ok()) return Invalid("--listen", listen.status().message());
-  server.listen = *std::move(listen);
+  SLIP_RETURN_IF_ERROR(SetListen(texts, server));
   server.data_directory = texts.data_directory;
   SLIP_RETURN_IF_ERROR(SetMembers(texts, server.listen, server.replica));
   SLIP_ASSIGN_OR_RETURN(server.replica.name, NodeName(texts.node_name, server.listen));
@@ -526,7 +541,8 @@ absl::StatusOr<DaemonOptions> InterpretFlags(FlagTexts& texts) {
 
 absl::Status CheckListenReach(const DaemonOptions& options) {
   const bool is_allowed = options.insecure_allow_remote || !options.tls_directory.empty();
-  SLIP_RETURN_IF_ERROR(CheckReach("--listen", options.server.listen, is_allowed));
+  if (options.server.has_port)
+    SLIP_RETURN_IF_ERROR(CheckReach("--listen", options.server.listen, is_allowed));
   if (const absl::optional<redis::PortOptions>& redis = options.server.redis) {
     const bool asks_who = !options.tls_directory.empty() || !redis->users_path.empty();
     const absl::Status reach = CheckReach("--redis-listen", redis->listen, is_allowed && asks_who);

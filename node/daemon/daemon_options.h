@@ -44,6 +44,7 @@ struct DaemonOptions {
 struct FlagTexts {
   std::string config;
   std::string listen = "127.0.0.1:7400";
+  std::string listen_unix;
   std::string admin_listen;
   std::string data_directory = "./slipstream-data";
   std::string peers;

@@ -111,7 +111,7 @@ void PrintReady(Server& server, const DaemonOptions& options) {
     absl::StrAppend(&sync, ":", absl::ToInt64Milliseconds(options.server.sync_interval));
   }
   const std::string line =
-      absl::StrCat("slipstreamd listening on ", ToString(server.endpoint()), " node=", summary.name,
+      absl::StrCat("slipstreamd listening on ", server.address(), " node=", summary.name,
                    " actor=", IdToHex(static_cast<uint64_t>(summary.actor)),
                    " data=", DirectoryOf(options), " sync=", sync,
                    " io=", server.replica().engine().stats().io_path.direct ? "direct" : "buffered",

@@ -13,6 +13,7 @@
 #include "base/program_version.h"
 #include "node/edge/hub_certificate.h"
 #include "node/edge/mirror_status.h"
+#include "node/edge/rollouts.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
@@ -89,11 +90,13 @@ v1::CheckInRequest CheckIns::Describe(const std::vector<MirrorReport>& mirrors) 
   report.set_program_version(std::string(base::kProgramVersion));
   report.set_clock_ms(std::max<int64_t>(0, absl::ToUnixMillis(now)));
   if (parts_.describe) parts_.describe(report);
-  if (options_.certificate == nullptr) return request;
-  // There is a connection, so it was opened.
-  const std::shared_ptr<const Credentials> own = options_.certificate->security()->credentials();
-  if (std::exchange(credentials_, own) != own) of_credentials_ = DescribeCredentials(*own);
-  report.MergeFrom(of_credentials_);
+  if (options_.certificate != nullptr) {
+    // There is a connection, so it was opened.
+    const std::shared_ptr<const Credentials> own = options_.certificate->security()->credentials();
+    if (std::exchange(credentials_, own) != own) of_credentials_ = DescribeCredentials(*own);
+    report.MergeFrom(of_credentials_);
+  }
+  if (parts_.list_hosts) AddFolders(parts_.list_hosts(), report);
   return request;
 }
 

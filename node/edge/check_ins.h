@@ -29,6 +29,7 @@ class CheckIns {
     std::shared_ptr<Executor> executor;
     std::function<void(v1::EdgeReport&)> describe;  // Adds how the machine is. May be empty.
     std::function<void(const v1::MirrorOrder&)> obey;
+    std::function<std::vector<v1::FolderHost>()> list_hosts;  // As HostReports::Own. May be empty.
   };
 
   // `options` must outlive this object.

@@ -89,7 +89,7 @@ Edge::Edge(const EdgeOptions& options, Parts parts) : options_(options), parts_(
     }
     check_ins_ = std::make_unique<CheckIns>(
         &options_, CheckIns::Parts{parts_.name, parts_.loop, parts_.describe,
-                                   std::bind_front(&Edge::Obey, this)});
+                                   std::bind_front(&Edge::Obey, this), parts_.list_hosts});
     CheckIn();
   });
 }

@@ -44,7 +44,8 @@ class Edge final : private MirrorHost {
     std::function<std::unique_ptr<EdgeSide>()> open_side;  // Of this node.
     uint64_t seed = 0;
     Gaps* gaps = nullptr;  // Of the node's clients. May be null, and must outlive the edge.
-    std::function<void(v1::EdgeReport&)> describe = {};  // As in CheckIns::Parts.
+    std::function<void(v1::EdgeReport&)> describe = {};            // As in CheckIns::Parts.
+    std::function<std::vector<v1::FolderHost>()> list_hosts = {};  // Likewise.
   };
 
   // Begins.

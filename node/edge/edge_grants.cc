@@ -33,7 +33,23 @@ absl::Status LimitToGrants(Role role, const Grants& grants, v1::CheckInRequest& 
     if (is_foreign(mirror)) report.add_ungranted_prefixes(mirror.prefix());
   }
   mirrors.erase(std::remove_if(mirrors.begin(), mirrors.end(), is_foreign), mirrors.end());
+  const auto is_unreadable = [&grants](const v1::FolderHost& host) {
+    return !grants.CheckRange(storage::RangeOfPrefix(host.report().prefix()), Access::kRead).ok();
+  };
+  auto& folders = *report.mutable_folders();
+  folders.erase(std::remove_if(folders.begin(), folders.end(), is_unreadable), folders.end());
   return absl::OkStatus();
+}
+
+void ConcealOutput(Role role, const Grants& grants, v1::ListRolloutsResponse& response) {
+  for (v1::Rollout& rollout : *response.mutable_rollouts()) {
+    if (MayDo(role, Access::kWrite) &&
+        grants.CheckRange(storage::RangeOfPrefix(rollout.prefix()), Access::kWrite).ok())
+      continue;
+    for (v1::FolderHost& host : *rollout.mutable_hosts()) {
+      if (host.has_report()) host.mutable_report()->clear_output();
+    }
+  }
 }
 
 }  // namespace slipstream::node

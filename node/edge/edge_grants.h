@@ -13,6 +13,9 @@ namespace slipstream::node {
 // prefixes. PERMISSION_DENIED (ACCESS_DENIED) if it could run none at all. Thread-safe.
 absl::Status LimitToGrants(Role role, const Grants& grants, v1::CheckInRequest& request);
 
+// Takes the output of checks out of each rollout whose prefix the caller may not write.
+void ConcealOutput(Role role, const Grants& grants, v1::ListRolloutsResponse& response);
+
 }  // namespace slipstream::node
 
 #endif  // SLIPSTREAM_NODE_EDGE_EDGE_GRANTS_H_

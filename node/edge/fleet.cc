@@ -6,9 +6,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
+#include "base/manifest_key.h"
 #include "base/status_macros.h"
 #include "node/edge/edge_verdict.h"
 #include "node/edge/mirror_status.h"
+#include "node/edge/rollouts.h"
 #include "node/mirror/mirror_state.h"
 #include "node/service/field_error.h"
 #include "node/threads/real_clock.h"
@@ -38,10 +40,12 @@ absl::Status CheckCheckIn(const v1::CheckInRequest& request) {
 }  // namespace
 
 Fleet::Fleet(const Service* service, const FleetOptions& options)
-    : options_(options),
+    : service_(*service),
+      options_(options),
       records_(service),
       roster_(service, SteadyNow()),
-      roots_(service, &loop_) {}
+      roots_(service, &loop_),
+      hosts_(service, &loop_, options.hosts) {}
 
 absl::Status Fleet::CheckIn(const v1::CheckInRequest& request,
                             absl::optional<absl::Time> certificate_end) {
@@ -107,10 +111,26 @@ absl::StatusOr<v1::ListEdgesResponse> Fleet::List() {
   for (v1::EdgeStatus& edge : edges) {
     JudgeEdge(find_root, now, edge);
     if (edge.connected()) edge.set_seen_at_ms(response.clock_ms());
+    for (int index = 0; index < edge.report().folders_size(); ++index)
+      edge.mutable_report()->mutable_folders(index)->mutable_report()->clear_output();
     *response.add_edges() = std::move(edge);
   }
   roots_.ForgetUnused();
   return response;
+}
+
+absl::StatusOr<v1::ListRolloutsResponse> Fleet::ListRollouts(const std::string& prefix) {
+  SLIP_ASSIGN_OR_RETURN(const std::vector<v1::EdgeStatus> edges, roster_.Read(SteadyNow()));
+  SLIP_ASSIGN_OR_RETURN(std::vector<v1::FolderHost> direct, hosts_.Read());
+  const auto find_version = [this](const std::string& each) -> absl::StatusOr<PresentVersion> {
+    const absl::Time now = WallNow();
+    SLIP_ASSIGN_OR_RETURN(const storage::ReadResult manifest,
+                          service_.replica->Get(each + base::kManifestPath, now));
+    if (!manifest.found) return PresentVersion();
+    return PresentVersion{base::VersionIdOf(manifest.value),
+                          now - base::TimeFromHlc(manifest.version.hlc)};
+  };
+  return JudgeRollouts(prefix, std::move(direct), edges, find_version);
 }
 
 FleetCounts Fleet::Count() {
@@ -137,6 +157,10 @@ void Fleet::Recount() {
     lower(counts.first_certificate_end_ms, edge.certificate_expires_at_ms());
     lower(counts.first_certificate_end_ms, report.node_certificate_expires_at_ms());
     lower(counts.first_seen_at_ms, edge.seen_at_ms());
+  }
+  const v1::ListRolloutsResponse rollouts = ListRollouts("").value_or(v1::ListRolloutsResponse());
+  for (const v1::Rollout& rollout : rollouts.rollouts()) {
+    for (const v1::FolderHost& host : rollout.hosts()) ++counts.hosts_by_state[host.state()];
   }
   absl::MutexLock lock(&mutex_);
   counts_ = std::move(counts);

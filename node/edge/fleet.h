@@ -17,6 +17,7 @@
 #include "absl/types/optional.h"
 #include "node/edge/edge_records.h"
 #include "node/edge/edge_roster.h"
+#include "node/edge/host_reports.h"
 #include "node/edge/prefix_roots.h"
 #include "node/edge/task_loop.h"
 #include "node/service/service.h"
@@ -30,6 +31,7 @@ struct FleetOptions {
   size_t machines_max = 2'000;                      // Of those, with one name.
   absl::optional<absl::Duration> silence_max = {};  // In place of SilenceMaxOf.
   absl::Duration sweep_period = absl::Milliseconds(500);
+  HostReportOptions hosts = {};
 };
 
 // For the metrics.
@@ -37,7 +39,8 @@ struct FleetCounts {
   std::map<v1::EdgeState, uint64_t> by_state;  // Empty for a node that knows no edge.
   uint64_t troubled_count = 0;  // Connected, with a full disk, a wrong clock or damaged keys.
   uint64_t first_certificate_end_ms = 0;
-  uint64_t first_seen_at_ms = 0;  // The earliest of their last check-ins.
+  uint64_t first_seen_at_ms = 0;                     // The earliest of their last check-ins.
+  std::map<v1::HostState, uint64_t> hosts_by_state;  // Of all applied folders.
 };
 
 // Thread-safe.
@@ -57,6 +60,9 @@ class Fleet {
 
   // May wait for the disk. Errors as EdgeRoster::Read.
   absl::StatusOr<v1::ListEdgesResponse> List();
+  // Likewise. The reports have their output.
+  absl::StatusOr<v1::ListRolloutsResponse> ListRollouts(const std::string& prefix);
+  HostReports& hosts() { return hosts_; }
   // Waits for a moment at most, and returns the last counts if that is not enough.
   FleetCounts Count() ABSL_LOCKS_EXCLUDED(mutex_);
 
@@ -73,6 +79,7 @@ class Fleet {
   std::vector<v1::EdgeStatus> TakeNews() ABSL_LOCKS_EXCLUDED(mutex_);
   void Recount() ABSL_LOCKS_EXCLUDED(mutex_);
 
+  const Service& service_;
   const FleetOptions options_;
   absl::Mutex mutex_;
   std::map<std::string, Guest> guests_ ABSL_GUARDED_BY(mutex_);  // By GuestIdOf.
@@ -84,6 +91,7 @@ class Fleet {
   EdgeRoster roster_;
   TaskLoop loop_;
   PrefixRoots roots_;
+  HostReports hosts_;
 };
 
 }  // namespace slipstream::node

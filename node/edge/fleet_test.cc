@@ -78,6 +78,37 @@ TEST_F(FleetTest, LeavesRoomForOthersBesideANameWithManyMachines) {
   EXPECT_OK(fleet.CheckIn(From("shop0")));
 }
 
+v1::FolderReport FolderAt(const std::string& directory) {
+  v1::FolderReport report;
+  report.set_prefix("c/");
+  report.set_directory(directory);
+  return report;
+}
+
+TEST_F(FleetTest, CallsAHostSilentThatStopsReporting) {
+  Fleet fleet(serving().service, {.hosts = {.silence_max = absl::ZeroDuration(),
+                                            .sweep_period = absl::Milliseconds(10)}});
+  ASSERT_OK(fleet.hosts().Take("web", FolderAt("/a")));
+  const auto state = [&fleet] { return fleet.ListRollouts("c/")->rollouts(0).hosts(0).state(); };
+  const absl::Duration end = SteadyNow() + kTestTimeout;
+  while (state() != v1::HOST_STATE_SILENT && SteadyNow() < end) std::this_thread::yield();
+  EXPECT_EQ(state(), v1::HOST_STATE_SILENT);
+}
+
+TEST_F(FleetTest, WritesAReportOnceAndBoundsTheReports) {
+  Fleet fleet(serving().service, {.hosts = {.folders_max = 2, .of_one_caller_max = 1}});
+  ASSERT_OK(fleet.hosts().Take("web", FolderAt("/a")));
+  const storage::Lsn written = serving().replica->engine().appended_lsn();
+  ASSERT_OK(fleet.hosts().Take("web", FolderAt("/a")));
+  EXPECT_EQ(serving().replica->engine().appended_lsn(), written);
+  const auto is_too_many = StatusIs(absl::StatusCode::kResourceExhausted);
+  EXPECT_THAT(fleet.hosts().Take("web", FolderAt("/b")), is_too_many);
+  EXPECT_OK(fleet.hosts().Take("other", FolderAt("/b")));
+  EXPECT_THAT(fleet.hosts().Take("third", FolderAt("/b")), is_too_many);
+  EXPECT_THAT(fleet.hosts().Take("web", FolderAt(std::string(kFolderReportBytesMax, 'a'))),
+              StatusIs(absl::StatusCode::kInvalidArgument));
+}
+
 TEST_F(FleetTest, RefusesAnEdgeTooManyAndALongCheckIn) {
   Fleet fleet(serving().service, {.edges_max = 1});
   EXPECT_OK(fleet.CheckIn(From("one")));

@@ -8,11 +8,12 @@
 namespace slipstream::node {
 
 LocalEdge::LocalEdge(const EdgeOptions& options, const Service& service, Gaps* gaps,
-                     std::string data_directory, uint64_t seed, const TransportSecurity* security)
+                     const HostReports* hosts, std::string data_directory, uint64_t seed,
+                     const TransportSecurity* security)
     : service_{.replica = service.replica, .host = service.host},
       data_directory_(std::move(data_directory)),
       security_(security),
-      edge_(options, MakeParts(gaps, seed)) {}
+      edge_(options, MakeParts(gaps, hosts, seed)) {}
 
 void LocalEdge::Stop() {
   constexpr absl::Duration kLeaveWaitMax = absl::Seconds(1);
@@ -22,14 +23,15 @@ void LocalEdge::Stop() {
   released_.WaitForNotification();
 }
 
-Edge::Parts LocalEdge::MakeParts(Gaps* gaps, uint64_t seed) {
+Edge::Parts LocalEdge::MakeParts(Gaps* gaps, const HostReports* hosts, uint64_t seed) {
   const std::shared_ptr<const Service> shared(&service_, [this](auto) { released_.Notify(); });
   return {.name = service_.replica->options().name,
           .loop = loop_,
           .open_side = [this, shared] { return std::make_unique<LocalSide>(shared, loop_); },
           .seed = seed,
           .gaps = gaps,
-          .describe = std::bind_front(&LocalEdge::Describe, this)};
+          .describe = std::bind_front(&LocalEdge::Describe, this),
+          .list_hosts = std::bind_front(&HostReports::Own, hosts)};
 }
 
 void LocalEdge::Describe(v1::EdgeReport& report) const {

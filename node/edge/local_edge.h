@@ -8,6 +8,7 @@
 
 #include "absl/synchronization/notification.h"
 #include "node/edge/edge.h"
+#include "node/edge/host_reports.h"
 #include "node/service/service.h"
 #include "node/tls/transport_security.h"
 
@@ -17,9 +18,10 @@ namespace slipstream::node {
 class LocalEdge {
  public:
   // The replica and the host of `service` must work until Stop has returned. `gaps` are those that
-  // its clients meet. `security` is that of --tls-dir, if any.
+  // its clients meet, and `hosts` what they have reported. `security` is that of --tls-dir, if any.
   LocalEdge(const EdgeOptions& options, const Service& service, Gaps* gaps,
-            std::string data_directory, uint64_t seed, const TransportSecurity* security = nullptr);
+            const HostReports* hosts, std::string data_directory, uint64_t seed,
+            const TransportSecurity* security = nullptr);
 
   // Returns when no call of a mirror is left in the service. It must be called.
   void Stop();
@@ -27,7 +29,7 @@ class LocalEdge {
   Edge& edge() { return edge_; }
 
  private:
-  Edge::Parts MakeParts(Gaps* gaps, uint64_t seed);
+  Edge::Parts MakeParts(Gaps* gaps, const HostReports* hosts, uint64_t seed);
   void Describe(v1::EdgeReport& report) const;
 
   const Service service_;  // Unlike that of the clients, it writes mirrored keys.

@@ -57,14 +57,20 @@ void Page::Detach() {
   leaving_ = true;
 }
 
-HttpResponse Page::AnswerState() { return {.body = State(), .content_type = "application/json"}; }
+HttpResponse Page::AnswerState(const HttpRequest& request) {
+  const absl::optional<Identity> viewer =
+      request.client.has_value() ? absl::make_optional(request.client->value_or(Identity()))
+                                 : absl::nullopt;
+  return {.body = State(viewer.has_value() ? &*viewer : nullptr),
+          .content_type = "application/json"};
+}
 
-std::string Page::State() {
+std::string Page::State(const Identity* viewer) {
   absl::MutexLock lock(&mutex_);
   if (leaving_) return StateOfLeavingNode();
   const absl::optional<Survey> survey = node_ == nullptr ? absl::nullopt : node_->survey.Read();
   if (!survey.has_value()) return StateOfStartingNode();
-  return StateOfServingNode(*node_->serving, *survey);
+  return StateOfServingNode(*node_->serving, *survey, viewer);
 }
 
 }  // namespace slipstream::node

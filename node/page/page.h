@@ -27,12 +27,12 @@ class Page {
 
   const HttpResponse& html() const { return html_; }
   // What the page asks for every second, as page.json.
-  HttpResponse AnswerState() ABSL_LOCKS_EXCLUDED(mutex_);
+  HttpResponse AnswerState(const HttpRequest& request) ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
   struct Node;
 
-  std::string State() ABSL_LOCKS_EXCLUDED(mutex_);
+  std::string State(const Identity* viewer) ABSL_LOCKS_EXCLUDED(mutex_);
 
   const HttpResponse html_;
   absl::Mutex mutex_;  // Held while an answer looks at the node.

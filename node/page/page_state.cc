@@ -24,8 +24,10 @@
 #include "nlohmann/json.hpp"
 #include "node/calls/call_metrics.h"
 #include "node/calls/method.h"
+#include "node/edge/edge_grants.h"
 #include "node/edge/fleet.h"
 #include "node/edge/mirror_status.h"
+#include "node/edge/rollouts.h"
 #include "node/peer/own_address.h"
 #include "node/redis/port/port.h"
 #include "node/replica/cluster_view.h"
@@ -217,6 +219,26 @@ Json EdgesJson(Fleet& fleet) {
   return edges;
 }
 
+Json RolloutsJson(Fleet& fleet, const Identity* viewer) {
+  absl::StatusOr<v1::ListRolloutsResponse> listed = fleet.ListRollouts("");
+  if (!listed.ok()) return nullptr;
+  if (viewer != nullptr) ConcealOutput(viewer->role, viewer->grants, *listed);
+  Json rollouts = Json::array();
+  for (const v1::Rollout& rollout : listed->rollouts()) {
+    Json hosts = Json::array();
+    for (const v1::FolderHost& host : rollout.hosts()) {
+      const bool refuses = host.state() == v1::HOST_STATE_REFUSES;
+      hosts.push_back({{"name", host.name()},
+                       {"state", HostStateName(host.state())},
+                       {"number", host.report().number()},
+                       {"error", refuses ? host.report().error() : ""},
+                       {"output", refuses ? host.report().output() : ""}});
+    }
+    rollouts.push_back({{"prefix", absl::CHexEscape(rollout.prefix())}, {"hosts", hosts}});
+  }
+  return rollouts;
+}
+
 const char* MirrorPhaseName(MirrorPhase phase) {
   switch (phase) {
     case MirrorPhase::kCatchingUp:
@@ -263,7 +285,8 @@ Json RedisJson(const Serving& serving) {
 
 std::string StateOfStartingNode() { return R"({"phase":"starting"})"; }
 
-std::string StateOfServingNode(const Serving& serving, const Survey& survey) {
+std::string StateOfServingNode(const Serving& serving, const Survey& survey,
+                               const Identity* viewer) {
   Replica& replica = *serving.replica;
   const storage::EngineStats stats = replica.engine().stats();
   const KeyTotals keys = TotalsOf(replica.store(), stats);
@@ -294,6 +317,7 @@ std::string StateOfServingNode(const Serving& serving, const Survey& survey) {
       {"members", members},
       {"redis", RedisJson(serving)},
       {"edges", EdgesJson(*serving.fleet)},
+      {"rollouts", RolloutsJson(*serving.fleet, viewer)},
       {"mirrors", MirrorsJson(serving)},
       {"sessions",
        {{"ok_count", repair.repair_count},

@@ -7,13 +7,16 @@
 
 #include "node/page/shard_survey.h"
 #include "node/rpc/serving.h"
+#include "node/tls/identity.h"
 
 namespace slipstream::node {
 
 // The state of a node that has not read its log yet, of one that serves, and of one that was told
 // to leave.
 std::string StateOfStartingNode();
-std::string StateOfServingNode(const Serving& serving, const Survey& survey);
+// `viewer` is null at a node without certificates.
+std::string StateOfServingNode(const Serving& serving, const Survey& survey,
+                               const Identity* viewer);
 std::string StateOfLeavingNode();
 
 }  // namespace slipstream::node

@@ -165,6 +165,22 @@ class AdminService final : public v1::AdminService::CallbackService {
     });
   }
 
+  grpc::ServerUnaryReactor* ReportFolder(grpc::CallbackServerContext* context,
+                                         const v1::FolderReport* request,
+                                         v1::ReportFolderResponse*) override {
+    return StartSlowCall(
+        *serving_.background, context, Method::kReportFolder, request->SpaceUsedLong(),
+        [=, this](UnaryCall* call) { AnswerReportFolder(serving_, *request, call); });
+  }
+
+  grpc::ServerUnaryReactor* ListRollouts(grpc::CallbackServerContext* context,
+                                         const v1::ListRolloutsRequest* request,
+                                         v1::ListRolloutsResponse* response) override {
+    return StartSlowCall(serving_, context, Method::kListRollouts, 0, [=, this](UnaryCall* call) {
+      AnswerListRollouts(serving_, *request, call, response);
+    });
+  }
+
  private:
   const Serving& serving_;
   std::atomic<int> fetch_pin_count_ = 0;

@@ -77,4 +77,25 @@ void AnswerListEdges(const Serving& serving, const v1::ListEdgesRequest& request
   call->FinishWhenDurable(serving.replica->store().ExposedLsn());
 }
 
+void AnswerReportFolder(const Serving& serving, const v1::FolderReport& report, UnaryCall* call) {
+  absl::Status status =
+      call->grants().CheckRange(storage::RangeOfPrefix(report.prefix()), Access::kRead);
+  status.Update(CheckBoundSize("prefix", report.prefix(), serving.service->limits()));
+  if (status.ok()) status = serving.fleet->hosts().Take(std::string(call->caller_name()), report);
+  call->FinishWith(status);
+}
+
+void AnswerListRollouts(const Serving& serving, const v1::ListRolloutsRequest& request,
+                        UnaryCall* call, v1::ListRolloutsResponse* response) {
+  absl::Status status =
+      call->grants().CheckRange(storage::RangeOfPrefix(request.prefix()), Access::kRead);
+  status.Update(CheckBoundSize("prefix", request.prefix(), serving.service->limits()));
+  if (!status.ok()) return call->FinishWith(status);
+  absl::StatusOr<v1::ListRolloutsResponse> listed = serving.fleet->ListRollouts(request.prefix());
+  if (!listed.ok()) return call->FinishWith(listed.status());
+  if (!call->caller_name().empty()) ConcealOutput(call->role(), call->grants(), *listed);
+  *response = *std::move(listed);
+  call->FinishWhenDurable(serving.replica->store().ExposedLsn());
+}
+
 }  // namespace slipstream::node

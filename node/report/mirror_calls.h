@@ -1,4 +1,5 @@
-// The calls of AdminService about mirrors. Each ends `call`.
+// The calls of AdminService about mirrors, and about the hosts that they bring folders to.
+// Each ends `call`.
 #ifndef SLIPSTREAM_NODE_REPORT_MIRROR_CALLS_H_
 #define SLIPSTREAM_NODE_REPORT_MIRROR_CALLS_H_
 
@@ -17,6 +18,10 @@ void AnswerCheckIn(const Serving& serving, const grpc::CallbackServerContext& co
 // May wait for the disk.
 void AnswerListEdges(const Serving& serving, const v1::ListEdgesRequest& request, UnaryCall* call,
                      v1::ListEdgesResponse* response);
+// So may these two.
+void AnswerReportFolder(const Serving& serving, const v1::FolderReport& report, UnaryCall* call);
+void AnswerListRollouts(const Serving& serving, const v1::ListRolloutsRequest& request,
+                        UnaryCall* call, v1::ListRolloutsResponse* response);
 
 }  // namespace slipstream::node
 

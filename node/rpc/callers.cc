@@ -27,6 +27,12 @@ absl::StatusOr<Identity> Callers::Identify(const grpc::ServerContextBase& contex
   // Each connection has properties, whatever its client showed: the kind of its security, at least.
   const bool is_local = connection->begin() == connection->end();
   if (is_local) return ParseIdentity(MetadataOf(context, kOnBehalfMetadata));
+  // Only the Unix socket takes connections without TLS, and its file has admitted the caller.
+  if (PropertyOf(*connection, GRPC_TRANSPORT_SECURITY_TYPE_PROPERTY_NAME) == "insecure") {
+    return Identity{.cluster = security_->credentials()->identity().cluster,
+                    .role = Role::kAdmin,
+                    .name = "unix-socket"};
+  }
   return security_->IdentifyClient(PropertyOf(*connection, GRPC_X509_PEM_CERT_PROPERTY_NAME),
                                    PropertyOf(*connection, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME),
                                    WallNow());

@@ -79,6 +79,7 @@ ConnectionAcceptor::ConnectionAcceptor(ListenSockets sockets, const ConnectionOp
     : options_(options),
       descriptor_limit_(DescriptorLimit()),
       port_(sockets.port()),
+      path_(sockets.path()),
       stop_fd_(eventfd(0, EFD_CLOEXEC)),
       sockets_(std::move(sockets)) {
   SLIP_CHECK(stop_fd_ >= 0);
@@ -151,7 +152,9 @@ size_t ConnectionAcceptor::VisitConnections(
       socklen_t length = sizeof(peer);
       const bool is_closed = (each.revents & POLLNVAL) != 0;
       if (!is_closed && getpeername(each.fd, reinterpret_cast<sockaddr*>(&peer), &length) == 0) {
-        if (LocalPort(each.fd) == port_) visit(each.fd);
+        if ((port_ != 0 && LocalPort(each.fd) == port_) ||
+            (!path_.empty() && SocketPathOf(each.fd) == path_))
+          visit(each.fd);
       } else if (is_closed || errno == EBADF) {
         ++room_count;
       }

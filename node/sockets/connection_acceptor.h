@@ -111,7 +111,8 @@ class ConnectionAcceptor {
   const ConnectionOptions options_;
   const uint64_t descriptor_limit_;  // The process's.
   std::atomic<int> descriptor_count_max_;
-  const uint16_t port_;
+  const uint16_t port_;     // 0 if there is none.
+  const std::string path_;  // As in ListenSockets.
   const int stop_fd_;
   absl::optional<ListenSockets> sockets_;  // None: stopped.
   std::thread thread_;                     // Made by Start, joined by Pause.

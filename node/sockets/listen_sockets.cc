@@ -4,6 +4,8 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include <array>
@@ -85,6 +87,25 @@ void Configure(int socket_fd, int family) {
   if (family == AF_INET6) SetOption(socket_fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
 }
 
+// Whether `address` is a socket at which nobody listens.
+bool IsLeftOver(const sockaddr_un& address) {
+  struct stat facts;
+  if (lstat(address.sun_path, &facts) != 0 || !S_ISSOCK(facts.st_mode)) return false;
+  const int probe = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (probe < 0) return false;
+  const bool is_refused =
+      connect(probe, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0 &&
+      errno == ECONNREFUSED;
+  close(probe);
+  return is_refused;
+}
+
+absl::Status UnixError(const std::string& path, int error) {
+  if (error == EADDRINUSE)
+    return absl::AlreadyExistsError(path + " is in use by another process, or is no socket");
+  return absl::FailedPreconditionError(absl::StrCat(path, ": ", std::strerror(error)));
+}
+
 }  // namespace
 
 absl::StatusOr<ListenSockets> ListenSockets::Open(const Endpoint& endpoint,
@@ -99,7 +120,34 @@ absl::StatusOr<ListenSockets> ListenSockets::Open(const Endpoint& endpoint,
   }
 }
 
+absl::Status ListenSockets::AddUnix(const std::string& path) {
+  sockaddr_un address = {.sun_family = AF_UNIX, .sun_path = {}};
+  if (path.size() >= sizeof(address.sun_path)) return UnixError(path, ENAMETOOLONG);
+  path.copy(address.sun_path, path.size());
+  if (IsLeftOver(address)) unlink(path.c_str());
+  const int socket_fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  if (socket_fd < 0) return UnixError(path, errno);
+  descriptors_.push_back(socket_fd);
+  if (bind(socket_fd, reinterpret_cast<sockaddr*>(&address), sizeof(address)) != 0)
+    return UnixError(path, errno);
+  path_ = path;
+  // Nobody can connect before it listens.
+  if (chmod(path.c_str(), S_IRUSR | S_IWUSR | S_IRGRP | S_IWGRP) != 0 ||
+      listen(socket_fd, std::numeric_limits<int>::max()) != 0)
+    return UnixError(path, errno);
+  return absl::OkStatus();
+}
+
+std::string SocketPathOf(int connection_fd) {
+  sockaddr_un address = {};
+  socklen_t length = sizeof(address) - 1;  // The path then ends in a zero.
+  const bool is_known =
+      getsockname(connection_fd, reinterpret_cast<sockaddr*>(&address), &length) == 0;
+  return is_known && address.sun_family == AF_UNIX ? address.sun_path : "";
+}
+
 ListenSockets::~ListenSockets() {
+  if (!descriptors_.empty() && !path_.empty()) unlink(path_.c_str());
   for (const int socket_fd : descriptors_) close(socket_fd);
 }
 

@@ -5,6 +5,7 @@
 #define SLIPSTREAM_NODE_SOCKETS_LISTEN_SOCKETS_H_
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -29,13 +30,19 @@ class ListenSockets {
   // PERMISSION_DENIED: the port is privileged; FAILED_PRECONDITION: this machine has none of them.
   static absl::StatusOr<ListenSockets> Open(const Endpoint& endpoint,
                                             const std::vector<SocketAddress>& addresses);
+  ListenSockets() = default;  // Has none.
   ListenSockets(ListenSockets&&) = default;
   ~ListenSockets();
+
+  // Also listens at a Unix socket, which its user and group may use. It replaces the file that a
+  // crash has left, and removes its own at the end. Errors as Open.
+  absl::Status AddUnix(const std::string& path);
 
   // Non-blocking. What is accepted from them sends without delay and is given up after
   // kUnacknowledgedMax.
   const std::vector<int>& descriptors() const { return descriptors_; }
   uint16_t port() const { return port_; }
+  const std::string& path() const { return path_; }  // Empty without a Unix socket.
 
  private:
   explicit ListenSockets(const Endpoint& endpoint) : endpoint_(endpoint), port_(endpoint.port) {}
@@ -43,9 +50,14 @@ class ListenSockets {
   absl::Status AddAll(const std::vector<SocketAddress>& addresses);
 
   Endpoint endpoint_;  // For messages.
-  uint16_t port_;      // 0 until the first socket has got one.
+  uint16_t port_ = 0;  // 0 until the first socket has got one.
+  std::string path_;
   std::vector<int> descriptors_;
 };
+
+// Returns the path of the Unix socket that a connection has come to; empty if it is of another
+// kind.
+std::string SocketPathOf(int connection_fd);
 
 }  // namespace slipstream::node
 

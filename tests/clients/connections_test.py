@@ -3,6 +3,7 @@
 
 import shutil
 import subprocess
+import tempfile
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -150,6 +151,16 @@ class ClusterTest(scenario.TestCase):
 
 
 class RoutineTest(scenario.TestCase):
+
+  def test_it_reaches_a_unix_socket_and_shows_no_certificate_there(self):
+    # The path of a socket must be short, and that of the test's directory is not.
+    path = Path(self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")), "socket")
+    node = self.start_node(f"--listen-unix={path}")
+    self.cert("init")
+    self.cert("client", "app", "--role=writer", f"--out={self.path('app')}")
+    for value, options in (("1", {}), ("2", {"tls_dir": self.path("app")})):
+      self.client(SimpleNamespace(endpoint=f"unix:{path}"), **options).put(key="k", value=value)
+      self.assertEqual(node.get(b"k").value.decode(), value)
 
   def test_connections_that_age_out_fail_no_call_watch_or_lock(self):
     node, other = self.start_node("--connection-age-max=1s"), self.start_node(name="other")

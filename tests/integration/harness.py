@@ -35,7 +35,7 @@ IS_SAMPLE = "SLIPSTREAM_TEST_SAMPLE" in os.environ
 
 NOT_FOUND = 3  # An exit code of slipctl.
 
-READY = re.compile(r"^slipstreamd listening on (\S+:\d+)")
+READY = re.compile(r"^slipstreamd listening on (unix:\S+|\S+:\d+)")
 ADMIN = re.compile(r"event=admin_listening .*endpoint=(\S+)")
 
 _REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))

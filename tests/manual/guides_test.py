@@ -66,28 +66,30 @@ class GuidesTest(harness.TestCase):
     self.assertEqual(self.unread, [])
 
   def test_configuration_reaches_every_host(self):
+    debians = shutil.copytree("/etc/nginx", Path(self.directory, "nginx"), symlinks=True)
     self.make_site("web1")
+    shutil.copytree(debians, self.site.home / "nginx", symlinks=True)
     self.start_cluster()
     self.open_guide("configuration")
     self.add_edge("Add a host", "web1")
 
     host = self.site.hosts["web1"]
     host.type("mkdir /etc/nginx /var/lib/nginx /var/log/nginx")  # As its package does.
+    host.type("echo 80 >/proc/sys/net/ipv4/ip_unprivileged_port_start")
     self.site.type("git config --global user.name a; git config --global user.email a@b.test")
 
     apply, = self.steps("Apply a folder")
-    self.assertIn("is confirmed at", self.follow(apply))
+    self.assertIn("applied version 1", self.follow(apply))
     keep, look = self.steps("Keep the folder current")
     self.follow(keep)
-    look = look._replace(text=look.text.strip() + " || true")
-    eventually(lambda: self.follow(look) == "blue", "nginx serves the first version")
+    self.assertRegex(self.follow(look), "(?s)version 1 +current +1 +web1.*blue$")
+    look = look._replace(text=look.text.splitlines()[-1] + " || true")
 
     mistake, roll_back = self.steps("Make a mistake")
-    self.follow(mistake)
-    eventually(lambda: "--check has failed" in host.log(), "sync tells of the mistake")
-    self.assertIn("blue", host.type("cat /etc/nginx/sites/shop"))
-    self.follow(roll_back)
-    eventually(lambda: "unchanged: version 3" in host.log(), "sync has the rollback")
+    with self.assertRaisesRegex(AssertionError, '(?s)exit code 1.*unknown directive .?"lisen'):
+      self.follow(mistake)
+    self.assertIn("blue", host.type("cat /etc/nginx/sites-enabled/shop"))
+    self.assertRegex(self.follow(roll_back), "version 3 +current")
 
     change, restart_and_read = self.steps("Cut a host off")
     self.site.disconnect("web1")
@@ -95,15 +97,7 @@ class GuidesTest(harness.TestCase):
     self.assertIn("blue", self.follow(restart_and_read))
     self.site.reconnect()
     eventually(lambda: self.follow(look) == "green", "nginx serves the change")
-
-    certificates, settings, restart = self.steps("Keep other users out")
-    self.follow(certificates)
-    host.configure(settings.text)
-    self.site.copy_to_host("web1")
-    self.follow(restart)
-    self.site.type(change.text.replace("blue/green", "green/red"))
-    eventually(lambda: self.follow(look) == "red", "sync goes on with its certificate")
-    self.assertNotIn("red", host.type("slipctl get config/nginx/sites/shop 2>/dev/null || true"))
+    self.assertEqual(host.type("slipctl status >/dev/null 2>&1 || echo $?"), "4\n")
     self.assertEqual(self.unread, [])
 
   def test_a_machine_behind_nat_works_offline(self):

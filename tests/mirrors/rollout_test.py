@@ -31,8 +31,10 @@ PORT = 8080  # Each host has a network of its own.
 SECONDS_MAX = 240  # An edge that keeps failing halfway pauses for 96 s.
 # As root, nginx would look for other users, which the namespace does not have.
 NGINX = "unshare --map-user=1 /usr/sbin/nginx -e stderr -p ."
-FINGERPRINT = r"{ find . -printf '%p %m\n'; grep -r ''; } | sort | sha256sum"
-CHECK = f"""if [ -e nginx ]; then sum=$(cd nginx; {FINGERPRINT}) && echo "$sum" >>seen; fi
+FINGERPRINT = r"{ find . -printf '%p %m %l\n'; grep -r ''; } | sort | sha256sum"
+CHECK = f"""if [ -e "$SLIPCTL_CURRENT/nginx.conf" ]; then
+  sum=$(cd "$SLIPCTL_CURRENT"; {FINGERPRINT}) && echo "$sum" >>seen
+fi
 {NGINX} -q -t -c "$SLIPCTL_DIR/nginx.conf"
 """
 MAIN = """pid nginx.pid;
@@ -55,7 +57,8 @@ def files_of(version: int) -> dict:
   """Files change, come, go and return. Most mixtures of two versions would pass the check."""
   files = {f"sites/{site}": f"location /{site} {{ return 200 {version // (site % 5 + 1) % 2}; }}"
            for site in range(55) if (site + version) % 11}
-  files |= {"nginx.conf": MAIN, "sites/version": f"location /version {{ return 200 $v{version}; }}"}
+  files |= {"nginx.conf": MAIN,
+            f"available/{version}": f"location /version {{ return 200 $v{version}; }}"}
   if not is_broken(version):
     files[f"upstreams/{version}"] = f"map $host $v{version} {{ default {version}; }}"
   return files
@@ -154,6 +157,9 @@ class RolloutTest(edges.TestCase):
     for name, text in files_of(version).items():
       (source / name).parent.mkdir(parents=True, exist_ok=True)
       (source / name).write_text(text + "\n")
+    if not (source / "sites/version").exists():
+      (source / "sites/version").symlink_to(f"../available/{version}")
+    (source / f"empty{version % 3}").mkdir(exist_ok=True)
     (source / "nginx.conf").chmod(0o600 if version % 2 else 0o700)
     self.versions[fingerprint_of(source)] = version
     apply = self.enterContext(subprocess.Popen(
@@ -195,6 +201,22 @@ class RolloutTest(edges.TestCase):
     if step == 9:
       self.net.heal_packets()
 
+  def roll_out(self, version: int):
+    """Strikes while apply --rollout waits. Its word is held against the folders at once."""
+    apply = self.begin_apply(version, "--rollout", "-o", "json")
+    self.linger(0.5)
+    host = self.rng.choice(self.hosts)
+    host.kill_sync()
+    if self.rng.random() < 0.5:
+      host.edge.kill()
+      host.edge.start()
+    states = {each["name"]: each["state"] for each in json.load(apply.stdout)["hosts"]}
+    self.assertEqual(apply.wait(), 1 if is_broken(version) else 0, states)
+    if is_broken(version):
+      return self.assertIn("refuses", states.values())
+    for host in self.hosts:
+      self.assertEqual(self.versions.get(fingerprint_of(host.home / "nginx")), version, states)
+
   def await_version(self, version: int):
     for host in self.hosts:
       try:
@@ -233,6 +255,9 @@ class RolloutTest(edges.TestCase):
                            "nginx refuses a version")
       if version % 10 == 0:
         self.await_version(version)
+        self.await_connected()
+        for more in (1, 2, 3):
+          self.roll_out(1000 + version + more)
     end.set()
 
     noted = [line for host in self.hosts for line in (host.home / "seen").read_text().splitlines()]
@@ -245,18 +270,22 @@ class RolloutTest(edges.TestCase):
     for key in writes.result():
       cluster.wait_for_outcome("OK", self.hosts[-1].edge.get, key)
 
-  def assert_wait_names_an_edge_that_is_off(self):
+  def await_connected(self):
     names = [host.home.name for host in self.hosts]
     harness.wait_until(lambda: names == sorted(
         edge["name"] for edge in self.ctl(self.hub[0], "mirror", "list", "-o", "json").json["edges"]
         if edge["connected"]), SECONDS_MAX, "all edges have checked in")
+
+  def assert_wait_names_an_edge_that_is_off(self):
+    names = [host.home.name for host in self.hosts]
+    self.await_connected()
     self.hosts[0].edge.stop()
     apply = self.begin_apply(0, "--wait", "-o", "json", f"--tls-dir={self.net.folder}/admin")
     done = json.load(apply.stdout)
     self.assertEqual((apply.wait(), done["away"], sorted(done["confirmed"])),
                      (0, names[:1], names[1:]))
     for host in self.hosts[1:]:
-      self.assertIn(b"$v0;", host.edge.get(b"config/nginx/sites/version").value)
+      self.assertIn(b"$v0;", host.edge.get(b"config/nginx/available/0").value)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@ readonly config=--config=/etc/slipstream/slipstreamd.toml
 readonly state=$HOME/../service
 
 start() {
+  mkdir -p /run/slipstream
   rm -f "$state.out"
   mkfifo "$state.out"
   # The daemon keeps the lock for as long as it lives.

@@ -146,6 +146,14 @@ class ClusterTest(TestCase):
       self.assertEqual(self.ctl(self.nodes[1], "get", key.decode(), "--level=all").text.strip(),
                        value.decode())
 
+  def test_only_a_writer_sees_the_output_of_a_check(self):
+    for prefix, output in ((b"config/", ""), (b"shop/7/", "secret")):
+      self.assertTrue(self.is_allowed("ReportFolder", {"prefix": prefix, "output": "secret"}))
+      listed = self.stubs["ListRollouts"](admin.ListRolloutsRequest(prefix=prefix), SECONDS_MAX)
+      self.assertEqual([host.report.output for host in listed.rollouts[0].hosts], [output])
+    self.assertFalse(self.is_allowed("ReportFolder", {"prefix": b"shop/"}))
+    self.assertFalse(self.is_allowed("ListRollouts", {"prefix": b"shop/"}))
+
   def test_the_short_routes_of_http_keep_the_grants(self):
     for verb, path, status in (("GET", "kv/config/a", 200), ("PUT", "kv/config/a", 403),
                                ("GET", "kv/billing/hidden", 403), ("GET", "list/shop/7/", 200),

@@ -243,14 +243,13 @@ class ApplyTest(TestCase):
       self.apply("--yes", "--prune", f"--exclude={pattern}")
       self.assertCountEqual(self.keys(), ["c/a", "c/d/a", MANIFEST])
 
-  def test_names_links_and_large_files_before_it_writes(self):
+  def test_names_special_and_large_files_before_it_writes(self):
     self.write({"a": "1", "huge": "x" * (4 << 20), "large": "x" * ((1 << 20) + 1),
                 "larger": "x" * (2 << 20), "fits": "x" * (1 << 20)})
-    (self.source / "link").symlink_to("a")
     os.mkfifo(self.source / "pipe")
     self.assertRegex(self.apply("--yes", code=ERROR).error,
-                     '"huge" is too large.*\n.*"link" is a link.*\n.*"pipe" is neither')
-    for name in ("huge", "link", "pipe"):
+                     '"huge" is too large.*\n.*"pipe" is neither')
+    for name in ("huge", "pipe"):
       (self.source / name).unlink()
     self.assertRegex(self.apply("--yes", code=ERROR).error, '"larger":.*\n.*"large":.*\n$')
     self.assertEqual(self.keys(), {})

@@ -24,9 +24,9 @@ class OnceTest(TestCase):
       (self.source / name).chmod(mode)
     self.apply("--yes")
     done = self.sync_once('--check=cd "$SLIPCTL_DIR"; stat --format=%a .. key; touch cache')
-    self.assertEqual(done.error, "700\n400\n")
+    self.assertRegex(done.error, '^700\n400\n.*is removed: "cache"\n$')
     self.assertEqual(read(self.target), read(self.source))
-    self.assertEqual(modes(self.target), modes(self.source) | {"run": 0o777, "tls": 0o750})
+    self.assertEqual(modes(self.target), modes(self.source) | {"run": 0o755, "tls": 0o750})
     (self.source / "run").chmod(0o700)
     self.apply("--yes")
     self.sync_once()
@@ -60,8 +60,8 @@ class OnceTest(TestCase):
 
   def test_lets_a_check_change_modes_but_no_content(self):
     self.publish({"a": f"include {self.target}/b"})
-    self.assertRegex(self.sync_once('--check=echo >"$SLIPCTL_DIR/a"', code=ERROR).error,
-                     'make it relative\n.*has changed "a"')
+    self.assertRegex(self.sync_once('--check=echo >"$SLIPCTL_DIR/a"', "--no-namespace",
+                                    code=ERROR).error, 'make it relative\n.*has changed "a"')
     self.sync_once('--check=cd "$SLIPCTL_DIR"; chmod 440 a; mkdir cache')
     self.assertEqual(self.sync_once("-o", "json").json["state"], "unchanged")
     self.assertEqual(modes(self.target), modes(self.source) | {"a": 0o440})

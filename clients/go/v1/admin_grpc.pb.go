@@ -49,6 +49,11 @@ type AdminServiceClient interface {
 	// Asks the active node of this node's Redis group to hand over. Returns at once; Status shows who
 	// is active. FAILED_PRECONDITION if the node has no group, or no standby can take over.
 	FailOver(ctx context.Context, in *FailOverRequest, opts ...grpc.CallOption) (*FailOverResponse, error)
+	// `slipctl sync` says which version runs in its folder, at each change and every ten seconds. It
+	// needs the right to read the prefix.
+	ReportFolder(ctx context.Context, in *FolderReport, opts ...grpc.CallOption) (*ReportFolderResponse, error)
+	// Lists the hosts that have reported at any member or edge, and holds them against the manifests.
+	ListRollouts(ctx context.Context, in *ListRolloutsRequest, opts ...grpc.CallOption) (*ListRolloutsResponse, error)
 }
 
 type adminServiceClient struct {
@@ -198,6 +203,24 @@ func (c *adminServiceClient) FailOver(ctx context.Context, in *FailOverRequest, 
 	return out, nil
 }
 
+func (c *adminServiceClient) ReportFolder(ctx context.Context, in *FolderReport, opts ...grpc.CallOption) (*ReportFolderResponse, error) {
+	out := new(ReportFolderResponse)
+	err := c.cc.Invoke(ctx, "/slipstream.v1.AdminService/ReportFolder", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminServiceClient) ListRollouts(ctx context.Context, in *ListRolloutsRequest, opts ...grpc.CallOption) (*ListRolloutsResponse, error) {
+	out := new(ListRolloutsResponse)
+	err := c.cc.Invoke(ctx, "/slipstream.v1.AdminService/ListRollouts", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AdminServiceServer is the server API for AdminService service.
 // All implementations must embed UnimplementedAdminServiceServer
 // for forward compatibility
@@ -234,6 +257,11 @@ type AdminServiceServer interface {
 	// Asks the active node of this node's Redis group to hand over. Returns at once; Status shows who
 	// is active. FAILED_PRECONDITION if the node has no group, or no standby can take over.
 	FailOver(context.Context, *FailOverRequest) (*FailOverResponse, error)
+	// `slipctl sync` says which version runs in its folder, at each change and every ten seconds. It
+	// needs the right to read the prefix.
+	ReportFolder(context.Context, *FolderReport) (*ReportFolderResponse, error)
+	// Lists the hosts that have reported at any member or edge, and holds them against the manifests.
+	ListRollouts(context.Context, *ListRolloutsRequest) (*ListRolloutsResponse, error)
 	mustEmbedUnimplementedAdminServiceServer()
 }
 
@@ -279,6 +307,12 @@ func (UnimplementedAdminServiceServer) ListEdges(context.Context, *ListEdgesRequ
 }
 func (UnimplementedAdminServiceServer) FailOver(context.Context, *FailOverRequest) (*FailOverResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method FailOver not implemented")
+}
+func (UnimplementedAdminServiceServer) ReportFolder(context.Context, *FolderReport) (*ReportFolderResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ReportFolder not implemented")
+}
+func (UnimplementedAdminServiceServer) ListRollouts(context.Context, *ListRolloutsRequest) (*ListRolloutsResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ListRollouts not implemented")
 }
 func (UnimplementedAdminServiceServer) mustEmbedUnimplementedAdminServiceServer() {}
 
@@ -535,6 +569,42 @@ func _AdminService_FailOver_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AdminService_ReportFolder_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FolderReport)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).ReportFolder(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/slipstream.v1.AdminService/ReportFolder",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).ReportFolder(ctx, req.(*FolderReport))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _AdminService_ListRollouts_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListRolloutsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).ListRollouts(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/slipstream.v1.AdminService/ListRollouts",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).ListRollouts(ctx, req.(*ListRolloutsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 var _AdminService_serviceDesc = grpc.ServiceDesc{
 	ServiceName: "slipstream.v1.AdminService",
 	HandlerType: (*AdminServiceServer)(nil),
@@ -586,6 +656,14 @@ var _AdminService_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "FailOver",
 			Handler:    _AdminService_FailOver_Handler,
+		},
+		{
+			MethodName: "ReportFolder",
+			Handler:    _AdminService_ReportFolder_Handler,
+		},
+		{
+			MethodName: "ListRollouts",
+			Handler:    _AdminService_ListRollouts_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

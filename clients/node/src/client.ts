@@ -1,5 +1,6 @@
 // The calls of the library: docs/clients.md.
 
+import { UNIX_SOCKET } from "./connection";
 import { type Pairs, windowsOf } from "./bulk";
 import { type Attempt, Call, type Kind } from "./call";
 import { type Connection, Failure, type Limit } from "./connection";
@@ -79,12 +80,12 @@ export class Client {
   readonly #timeoutMs: number;
   readonly #usesToken: boolean;
 
-  /** Takes HOST:PORT of some nodes, also as one text with commas. Connects at the first call. */
+  /** Takes HOST:PORT or unix:PATH of nodes, also in one text with commas. Connects at a call. */
   constructor(endpoints: string | readonly string[], options: ClientOptions = {}) {
     const { tlsDir, level, timeoutMs = TIMEOUT_MS, sessionToken = true } = options;
     const list = typeof endpoints === "string" ? endpoints.split(",") : endpoints;
     const unique = [...new Set(list.map((endpoint) => endpoint.trim()))];
-    if (unique.length === 0 || !unique.every((endpoint) => ENDPOINT.test(endpoint))) {
+    if (unique.length === 0 || !unique.every((endpoint) => ENDPOINT.test(endpoint) || UNIX_SOCKET.test(endpoint))) {
       throw new TypeError(`endpoints are HOST:PORT, not ${JSON.stringify(endpoints)}`);
     }
     wire.toLevel(level);

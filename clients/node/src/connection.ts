@@ -10,6 +10,9 @@ import { METHODS, type Method, type Request, type Response } from "./wire";
 /** Above the greatest value, 8 MiB, with its key. */
 const MESSAGE_BYTES_MAX = 16 << 20;
 
+/** Not a port of a host with that name. */
+export const UNIX_SOCKET = /^unix:.*\D/;
+
 const CHANNEL_OPTIONS: grpc.ChannelOptions = {
   "grpc.max_receive_message_length": MESSAGE_BYTES_MAX,
   // Without a policy, gRPC sends again only what the node has not begun, as when a connection ages
@@ -114,12 +117,13 @@ export class Connection {
     { tls, shuffles }: { tls: TlsDirectory | undefined; shuffles: boolean },
   ) {
     const host = endpoint.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
-    const credentials = tls?.credentials(host) ?? grpc.credentials.createInsecure();
+    const isSocket = UNIX_SOCKET.test(endpoint);
+    const credentials = tls && !isSocket ? tls.credentials(host) : grpc.credentials.createInsecure();
     // gRPC would send an address as the server's name, which TLS forbids. The credentials check
     // the certificate against the address all the same.
     const name = tls && isIP(host) ? { "grpc.ssl_target_name_override": "slipstream" } : {};
     const options = { ...CHANNEL_OPTIONS, ...name, ...(shuffles && SHUFFLED) };
-    this.#channel = new grpc.Client(`dns:///${endpoint}`, credentials, options);
+    this.#channel = new grpc.Client(isSocket ? endpoint : `dns:///${endpoint}`, credentials, options);
     this.#keepalive = new Keepalive(this.#channel);
   }
 

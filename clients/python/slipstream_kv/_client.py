@@ -113,7 +113,8 @@ class Client:
   `level` and `timeout` replace those of the client. Calls raise Error and its subclasses.
 
   Args:
-    endpoints: HOST:PORT of the nodes, the preferred one first; a list, or joined by commas.
+    endpoints: HOST:PORT or unix:PATH of the nodes, the preferred one first; a list, or joined by
+      commas.
     tls_dir: The directory with ca.crt, tls.crt and tls.key. None: no TLS.
     level: None leaves it to the node. incr, compare_and_set and lock are serial all the same.
     timeout: How long a call may take, with all its attempts.

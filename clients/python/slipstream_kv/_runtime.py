@@ -6,6 +6,7 @@ coroutine runs to its end in one step, without an event loop.
 """
 
 import contextlib
+import re
 import types
 from collections.abc import Callable, Coroutine, Iterator
 from typing import Any, NamedTuple, Protocol, TypeVar
@@ -150,7 +151,7 @@ def open_channel(api: types.ModuleType, target: Target) -> tuple[Any, dict[str, 
   address = target.addresses or target.endpoint
   # The node's certificate is checked against the authority.
   options = _OPTIONS + ((("grpc.default_authority", target.endpoint),) if target.addresses else ())
-  if target.tls_files is None:
+  if target.tls_files is None or re.match(r"unix:.*\D", target.endpoint):
     channel = api.insecure_channel(address, options)
   else:
     channel = api.secure_channel(address, grpc.ssl_channel_credentials(*target.tls_files), options)

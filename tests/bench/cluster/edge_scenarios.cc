@@ -21,6 +21,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
+#include "base/manifest_key.h"
 #include "base/status_macros.h"
 #include "node/edge/edge.h"
 #include "node/edge/hub_certificate.h"
@@ -63,6 +64,15 @@ class EdgeCrowd {
     for (Simulated& each : edges_) each.edge->SetLink(link);
   }
 
+  // Each edge's sync reports at once that it runs the version of `manifest`.
+  void ReportFolders(const std::string& manifest) {
+    v1::FolderHost host;
+    host.mutable_report()->set_prefix(kConfigPrefix);
+    host.mutable_report()->set_directory("/etc/app");
+    host.mutable_report()->set_version(base::VersionIdOf(manifest));
+    loop_->RunNow([&] { hosts_ = {host}; });
+  }
+
   // Waits until all mirrors follow, and each edge has `value` under all of `keys`.
   absl::Status AwaitAll(const std::vector<std::string>& keys, const std::string& value) {
     for (const Simulated& each : edges_) {
@@ -96,13 +106,15 @@ class EdgeCrowd {
                                     .hub = hub.addresses(),
                                     .certificate = added.certificate.get()};
     const auto open_side = [&added] { return std::make_unique<node::MemorySide>(&added.keys); };
-    added.edge = std::make_unique<node::Edge>(
-        options, node::Edge::Parts{name, loop_, open_side, edges_.size()});
+    node::Edge::Parts parts{name, loop_, open_side, edges_.size()};
+    parts.list_hosts = [this] { return hosts_; };
+    added.edge = std::make_unique<node::Edge>(options, std::move(parts));
     return absl::OkStatus();
   }
 
   const std::shared_ptr<node::TaskLoop> loop_ = std::make_shared<node::TaskLoop>();
   storage::MemoryFileSystem disk_;
+  std::vector<v1::FolderHost> hosts_;  // Of the loop.
   std::deque<Simulated> edges_;
 };
 
@@ -119,6 +131,27 @@ absl::Status AwaitConfirmed(Bench& bench, Hub& hub) {
     return std::count_if(fleet.edges().begin(), fleet.edges().end(), is_confirmed) ==
            static_cast<std::ptrdiff_t>(bench.Scaled(1000));
   });
+}
+
+absl::Status MeasureRollout(Bench& bench, Hub& hub, EdgeCrowd& crowd) {
+  const std::string key = absl::StrCat(kConfigPrefix, base::kManifestPath);
+  SLIP_RETURN_IF_ERROR(hub.Put(key, "a manifest"));
+  SLIP_RETURN_IF_ERROR(crowd.AwaitAll({key}, "a manifest"));
+  const absl::Time begin = absl::Now();
+  crowd.ReportFolders("a manifest");
+  v1::AdminService::Stub stub(hub.cluster().member(0).channel());
+  v1::ListRolloutsRequest request;
+  request.set_prefix(kConfigPrefix);
+  SLIP_RETURN_IF_ERROR(Await("the hub to confirm all hosts", [&] {
+    StandBy(absl::Milliseconds(100));  // As slipctl does.
+    const auto listed = Ask(stub, &v1::AdminService::Stub::ListRollouts, request);
+    const auto runs = [](const auto& host) { return host.state() == v1::HOST_STATE_RUNS; };
+    return !listed.rollouts().empty() && std::ranges::count_if(listed.rollouts(0).hosts(), runs) ==
+                                             static_cast<std::ptrdiff_t>(bench.Scaled(1000));
+  }));
+  bench.report().Add(AtMost(5, "thousand_edges: seconds from the hosts' reports to the rollout"),
+                     SecondsFrom(begin));
+  return absl::OkStatus();
 }
 
 absl::Status MeasureReconnection(Bench& bench, Hub& hub, EdgeCrowd& crowd) {
@@ -311,7 +344,7 @@ absl::Status MeasureThousandEdges(Bench& bench) {
   report.Add(AtMost(2, "thousand_edges: seconds until all have a change"), seconds);
   report.Add(AtMost(5, "thousand_edges: seconds until the hub has confirmed it"),
              confirmed_seconds);
-  return absl::OkStatus();
+  return MeasureRollout(bench, hub, crowd);
 }
 
 absl::Status MeasureMirrorComparison(Bench& bench) {

@@ -238,7 +238,7 @@ absl::Status MeasureBeyondMemory(Bench& bench) {
   for (const Side* side : {&ample, &tight}) SLIP_RETURN_IF_ERROR(side->cluster->AwaitEqual());
   SLIP_RETURN_IF_ERROR(disk.SwitchOn());
 
-  const SessionPace pace{.requests_per_second = 1'000, .duration = ScaledSeconds(bench, 180)};
+  const SessionPace pace{.requests_per_second = 1'000, .duration = ScaledSeconds(bench, 60)};
   std::thread other([&] { ample.figures = Serve(*ample.cluster, ample.sessions, pace); });
   tight.figures = Serve(*tight.cluster, tight.sessions, pace);
   other.join();

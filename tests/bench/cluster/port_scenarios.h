@@ -24,7 +24,7 @@ absl::Status MeasureSessionLoad(Bench& bench);
 absl::Status MeasureSessionFailover(Bench& bench);
 
 // Two clusters have 10^6 other keys each, under memory limits of 80 MiB and of 2 GiB. Both at once
-// take 1,000 requests a second on a cloud's disk, for three minutes.
+// take 1,000 requests a second on a cloud's disk, for a minute.
 absl::Status MeasureBeyondMemory(Bench& bench);
 
 // One node with 128 MiB and a cloud's disk takes 1,000 requests a second while `slipctl import`

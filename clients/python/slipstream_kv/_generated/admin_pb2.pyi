@@ -13,6 +13,13 @@ EDGE_STATE_HELD_UP: EdgeState
 EDGE_STATE_STOPPED: EdgeState
 EDGE_STATE_UNCHECKED: EdgeState
 EDGE_STATE_UNSPECIFIED: EdgeState
+HOST_STATE_AWAY: HostState
+HOST_STATE_BEHIND: HostState
+HOST_STATE_REFUSES: HostState
+HOST_STATE_RUNS: HostState
+HOST_STATE_SILENT: HostState
+HOST_STATE_UNREPORTED: HostState
+HOST_STATE_UNSPECIFIED: HostState
 MEMBER_PHASE_OLD: MemberPhase
 MEMBER_PHASE_READY: MemberPhase
 MEMBER_PHASE_RECOVERING: MemberPhase
@@ -204,7 +211,7 @@ class Conditions(_message.Message):
     def __init__(self, ready: bool = ..., items: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ...) -> None: ...
 
 class EdgeReport(_message.Message):
-    __slots__ = ["actor", "authority_key_ids", "certificate_expires_at_ms", "certificate_key_id", "clock_ms", "damaged_key_count", "disk_free_bytes", "disk_is_nearly_full", "interval_ms", "issuer_key_id", "mirrors", "node_certificate_expires_at_ms", "node_id", "program_version", "ungranted_prefixes"]
+    __slots__ = ["actor", "authority_key_ids", "certificate_expires_at_ms", "certificate_key_id", "clock_ms", "damaged_key_count", "disk_free_bytes", "disk_is_nearly_full", "folders", "has_more_folders", "interval_ms", "issuer_key_id", "mirrors", "node_certificate_expires_at_ms", "node_id", "program_version", "ungranted_prefixes"]
     ACTOR_FIELD_NUMBER: _ClassVar[int]
     AUTHORITY_KEY_IDS_FIELD_NUMBER: _ClassVar[int]
     CERTIFICATE_EXPIRES_AT_MS_FIELD_NUMBER: _ClassVar[int]
@@ -213,6 +220,8 @@ class EdgeReport(_message.Message):
     DAMAGED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
     DISK_FREE_BYTES_FIELD_NUMBER: _ClassVar[int]
     DISK_IS_NEARLY_FULL_FIELD_NUMBER: _ClassVar[int]
+    FOLDERS_FIELD_NUMBER: _ClassVar[int]
+    HAS_MORE_FOLDERS_FIELD_NUMBER: _ClassVar[int]
     INTERVAL_MS_FIELD_NUMBER: _ClassVar[int]
     ISSUER_KEY_ID_FIELD_NUMBER: _ClassVar[int]
     MIRRORS_FIELD_NUMBER: _ClassVar[int]
@@ -228,6 +237,8 @@ class EdgeReport(_message.Message):
     damaged_key_count: int
     disk_free_bytes: int
     disk_is_nearly_full: bool
+    folders: _containers.RepeatedCompositeFieldContainer[FolderHost]
+    has_more_folders: bool
     interval_ms: int
     issuer_key_id: str
     mirrors: _containers.RepeatedCompositeFieldContainer[MirrorStatus]
@@ -235,7 +246,7 @@ class EdgeReport(_message.Message):
     node_id: int
     program_version: str
     ungranted_prefixes: _containers.RepeatedScalarFieldContainer[bytes]
-    def __init__(self, program_version: _Optional[str] = ..., node_id: _Optional[int] = ..., actor: _Optional[int] = ..., interval_ms: _Optional[int] = ..., mirrors: _Optional[_Iterable[_Union[MirrorStatus, _Mapping]]] = ..., disk_free_bytes: _Optional[int] = ..., disk_is_nearly_full: bool = ..., damaged_key_count: _Optional[int] = ..., clock_ms: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., certificate_key_id: _Optional[str] = ..., authority_key_ids: _Optional[_Iterable[str]] = ..., issuer_key_id: _Optional[str] = ..., node_certificate_expires_at_ms: _Optional[int] = ..., ungranted_prefixes: _Optional[_Iterable[bytes]] = ...) -> None: ...
+    def __init__(self, program_version: _Optional[str] = ..., node_id: _Optional[int] = ..., actor: _Optional[int] = ..., interval_ms: _Optional[int] = ..., mirrors: _Optional[_Iterable[_Union[MirrorStatus, _Mapping]]] = ..., disk_free_bytes: _Optional[int] = ..., disk_is_nearly_full: bool = ..., damaged_key_count: _Optional[int] = ..., clock_ms: _Optional[int] = ..., certificate_expires_at_ms: _Optional[int] = ..., certificate_key_id: _Optional[str] = ..., authority_key_ids: _Optional[_Iterable[str]] = ..., issuer_key_id: _Optional[str] = ..., node_certificate_expires_at_ms: _Optional[int] = ..., ungranted_prefixes: _Optional[_Iterable[bytes]] = ..., folders: _Optional[_Iterable[_Union[FolderHost, _Mapping]]] = ..., has_more_folders: bool = ...) -> None: ...
 
 class EdgeStatus(_message.Message):
     __slots__ = ["agrees", "awaited", "certificate_expires_at_ms", "clock_error_ms", "connected", "name", "problem", "report", "seen_at_ms", "state"]
@@ -353,6 +364,46 @@ class FetchSnapshotResponse(_message.Message):
     plan: SnapshotPlan
     def __init__(self, plan: _Optional[_Union[SnapshotPlan, _Mapping]] = ..., chunk: _Optional[_Union[FetchSnapshotResponse.Chunk, _Mapping]] = ...) -> None: ...
 
+class FolderHost(_message.Message):
+    __slots__ = ["awaited", "name", "program_version", "report", "state"]
+    AWAITED_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PROGRAM_VERSION_FIELD_NUMBER: _ClassVar[int]
+    REPORT_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    awaited: bool
+    name: str
+    program_version: str
+    report: FolderReport
+    state: HostState
+    def __init__(self, name: _Optional[str] = ..., report: _Optional[_Union[FolderReport, _Mapping]] = ..., state: _Optional[_Union[HostState, str]] = ..., awaited: bool = ..., program_version: _Optional[str] = ...) -> None: ...
+
+class FolderReport(_message.Message):
+    __slots__ = ["directory", "error", "host", "is_last", "number", "output", "prefix", "refused_number", "refused_version", "version", "warning"]
+    DIRECTORY_FIELD_NUMBER: _ClassVar[int]
+    ERROR_FIELD_NUMBER: _ClassVar[int]
+    HOST_FIELD_NUMBER: _ClassVar[int]
+    IS_LAST_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    OUTPUT_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    REFUSED_NUMBER_FIELD_NUMBER: _ClassVar[int]
+    REFUSED_VERSION_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
+    directory: str
+    error: str
+    host: str
+    is_last: bool
+    number: int
+    output: str
+    prefix: bytes
+    refused_number: int
+    refused_version: str
+    version: str
+    warning: str
+    def __init__(self, prefix: _Optional[bytes] = ..., host: _Optional[str] = ..., directory: _Optional[str] = ..., number: _Optional[int] = ..., version: _Optional[str] = ..., refused_number: _Optional[int] = ..., refused_version: _Optional[str] = ..., error: _Optional[str] = ..., output: _Optional[str] = ..., warning: _Optional[str] = ..., is_last: bool = ...) -> None: ...
+
 class KeyCopy(_message.Message):
     __slots__ = ["deleted", "endpoint", "error", "expires_at_ms", "name", "version", "votes", "writer"]
     DELETED_FIELD_NUMBER: _ClassVar[int]
@@ -386,6 +437,18 @@ class ListEdgesResponse(_message.Message):
     clock_ms: int
     edges: _containers.RepeatedCompositeFieldContainer[EdgeStatus]
     def __init__(self, edges: _Optional[_Iterable[_Union[EdgeStatus, _Mapping]]] = ..., clock_ms: _Optional[int] = ...) -> None: ...
+
+class ListRolloutsRequest(_message.Message):
+    __slots__ = ["prefix"]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    prefix: bytes
+    def __init__(self, prefix: _Optional[bytes] = ...) -> None: ...
+
+class ListRolloutsResponse(_message.Message):
+    __slots__ = ["rollouts"]
+    ROLLOUTS_FIELD_NUMBER: _ClassVar[int]
+    rollouts: _containers.RepeatedCompositeFieldContainer[Rollout]
+    def __init__(self, rollouts: _Optional[_Iterable[_Union[Rollout, _Mapping]]] = ...) -> None: ...
 
 class Member(_message.Message):
     __slots__ = ["clock_ahead_ms", "cluster_name", "endpoint", "error", "held_back_record_count", "held_back_until_ms", "key_count", "last_seen_ms_ago", "member_name", "name", "node_id", "phase", "reachable", "role", "root", "self"]
@@ -666,6 +729,10 @@ class ReplicationStatus(_message.Message):
     write_level: _kv_pb2.Level
     def __init__(self, write_level: _Optional[_Union[_kv_pb2.Level, str]] = ..., vote_problem: _Optional[str] = ..., quorum_problem: _Optional[str] = ..., marks_problem: _Optional[str] = ..., catching_up: bool = ..., fault_count: _Optional[int] = ..., faults: _Optional[_Iterable[_Union[Fault, _Mapping]]] = ..., watcher_count: _Optional[int] = ...) -> None: ...
 
+class ReportFolderResponse(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
 class RestoreStatus(_message.Message):
     __slots__ = ["deleted_key_count", "replaced_key_count", "snapshot_at_ms"]
     DELETED_KEY_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -691,6 +758,18 @@ class ResumeMirrorRequest(_message.Message):
 class ResumeMirrorResponse(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...
+
+class Rollout(_message.Message):
+    __slots__ = ["age_ms", "hosts", "prefix", "version"]
+    AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    HOSTS_FIELD_NUMBER: _ClassVar[int]
+    PREFIX_FIELD_NUMBER: _ClassVar[int]
+    VERSION_FIELD_NUMBER: _ClassVar[int]
+    age_ms: int
+    hosts: _containers.RepeatedCompositeFieldContainer[FolderHost]
+    prefix: bytes
+    version: str
+    def __init__(self, prefix: _Optional[bytes] = ..., version: _Optional[str] = ..., age_ms: _Optional[int] = ..., hosts: _Optional[_Iterable[_Union[FolderHost, _Mapping]]] = ...) -> None: ...
 
 class RootRequest(_message.Message):
     __slots__ = ["local_only", "voters_only"]
@@ -993,4 +1072,7 @@ class MirrorSide(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 
 class EdgeState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = []
+
+class HostState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

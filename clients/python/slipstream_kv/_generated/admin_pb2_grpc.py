@@ -81,6 +81,16 @@ class AdminServiceStub(object):
                 request_serializer=slipstream_dot_v1_dot_admin__pb2.FailOverRequest.SerializeToString,
                 response_deserializer=slipstream_dot_v1_dot_admin__pb2.FailOverResponse.FromString,
                 )
+        self.ReportFolder = channel.unary_unary(
+                '/slipstream.v1.AdminService/ReportFolder',
+                request_serializer=slipstream_dot_v1_dot_admin__pb2.FolderReport.SerializeToString,
+                response_deserializer=slipstream_dot_v1_dot_admin__pb2.ReportFolderResponse.FromString,
+                )
+        self.ListRollouts = channel.unary_unary(
+                '/slipstream.v1.AdminService/ListRollouts',
+                request_serializer=slipstream_dot_v1_dot_admin__pb2.ListRolloutsRequest.SerializeToString,
+                response_deserializer=slipstream_dot_v1_dot_admin__pb2.ListRolloutsResponse.FromString,
+                )
 
 
 class AdminServiceServicer(object):
@@ -185,6 +195,21 @@ class AdminServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ReportFolder(self, request, context):
+        """`slipctl sync` says which version runs in its folder, at each change and every ten seconds. It
+        needs the right to read the prefix.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ListRollouts(self, request, context):
+        """Lists the hosts that have reported at any member or edge, and holds them against the manifests.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_AdminServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -252,6 +277,16 @@ def add_AdminServiceServicer_to_server(servicer, server):
                     servicer.FailOver,
                     request_deserializer=slipstream_dot_v1_dot_admin__pb2.FailOverRequest.FromString,
                     response_serializer=slipstream_dot_v1_dot_admin__pb2.FailOverResponse.SerializeToString,
+            ),
+            'ReportFolder': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReportFolder,
+                    request_deserializer=slipstream_dot_v1_dot_admin__pb2.FolderReport.FromString,
+                    response_serializer=slipstream_dot_v1_dot_admin__pb2.ReportFolderResponse.SerializeToString,
+            ),
+            'ListRollouts': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListRollouts,
+                    request_deserializer=slipstream_dot_v1_dot_admin__pb2.ListRolloutsRequest.FromString,
+                    response_serializer=slipstream_dot_v1_dot_admin__pb2.ListRolloutsResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -483,5 +518,39 @@ class AdminService(object):
         return grpc.experimental.unary_unary(request, target, '/slipstream.v1.AdminService/FailOver',
             slipstream_dot_v1_dot_admin__pb2.FailOverRequest.SerializeToString,
             slipstream_dot_v1_dot_admin__pb2.FailOverResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ReportFolder(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/slipstream.v1.AdminService/ReportFolder',
+            slipstream_dot_v1_dot_admin__pb2.FolderReport.SerializeToString,
+            slipstream_dot_v1_dot_admin__pb2.ReportFolderResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ListRollouts(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/slipstream.v1.AdminService/ListRollouts',
+            slipstream_dot_v1_dot_admin__pb2.ListRolloutsRequest.SerializeToString,
+            slipstream_dot_v1_dot_admin__pb2.ListRolloutsResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

@@ -28,6 +28,8 @@ export interface Serving {
   redis: { endpoint: string; connection_count: number } | null;
   /** Null if the node cannot list them now. */
   edges: Edge[] | null;
+  /** Likewise. */
+  rollouts: Rollout[] | null;
   /** Empty unless the node is an edge. */
   mirrors: Mirror[];
   /** Repairs that this node has begun, and the records that they moved. */
@@ -73,6 +75,25 @@ export interface Member {
   shards: string;
   /** The one under way, or the last one. */
   repair: Repair | null;
+}
+
+/** As HostState in admin.proto. */
+export type HostState = "refuses" | "runs" | "away" | "silent" | "behind";
+
+export interface Host {
+  name: string;
+  state: HostState;
+  /** Of the version that it runs; 0 if there is none. */
+  number: number;
+  /** Both are empty unless it refuses. Only writers of the prefix get the output of the check. */
+  error: string;
+  output: string;
+}
+
+/** The hosts of one applied folder. */
+export interface Rollout {
+  prefix: string;
+  hosts: Host[];
 }
 
 /** As EdgeState in admin.proto. */

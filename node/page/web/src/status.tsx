@@ -4,6 +4,7 @@ import { LatencyChart, OperationsChart } from "./charts";
 import { Edges } from "./edges";
 import { floorLines } from "./floor";
 import type { Sample } from "./history";
+import { Hosts } from "./hosts";
 import { Members } from "./members";
 import { Mirrors } from "./mirrors";
 import { Notice, Sign } from "./parts";
@@ -28,6 +29,9 @@ function Cards({ node, history }: { node: Serving; history: Sample[] }): VNode {
       )}
       {node.mirrors.length > 0 && <Mirrors mirrors={node.mirrors} />}
       {node.edges !== null && node.edges.length > 0 && <Edges edges={node.edges} />}
+      {node.rollouts?.map((rollout) => (
+        <Hosts key={rollout.prefix} rollout={rollout} />
+      ))}
       <div class="pairs">
         <OperationsChart history={history} />
         <LatencyChart history={history} />

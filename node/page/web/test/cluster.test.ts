@@ -1,5 +1,6 @@
 // The page of real daemons.
 import { createHash } from "node:crypto";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { expect, type Page } from "@playwright/test";
 import type { Serving } from "../src/state";
 import { verdictOf } from "../src/verdict";
@@ -153,4 +154,28 @@ test("the page is small, shows names as text, and is held to its policy", async 
     page.evaluate((url) => fetch(url, { mode: "no-cors" }), other.url),
   ).rejects.toThrow();
   await expect.poll(() => messages.join()).toContain("connect-src 'self'");
+});
+
+test("the hosts stand by version, and the output of a check stays text", async ({
+  page,
+  cluster,
+}) => {
+  const [n1] = await cluster("n1");
+  const source = `${n1.directory}-source`;
+  const check = `${n1.directory}-check`;
+  const html = "<img src=x onerror=document.title='struck'><b>bold</b>";
+  mkdirSync(source);
+  writeFileSync(check, `#!/bin/sh\necho "${html}"; exit 1\n`, { mode: 0o755 });
+  const sync = (name: string) => `sync ${n1.directory}-${name} --prefix=app/ --once`;
+  for (const version of ["1", "2"]) {
+    writeFileSync(`${source}/a`, version);
+    await n1.slipctl(`apply ${source} --prefix=app/ --yes`);
+    await n1.slipctl(sync(version));
+  }
+  await expect(n1.slipctl(`${sync("1")} --check=${check}`)).rejects.toThrow("--check has failed");
+  await page.goto(n1.url);
+  const hosts = card(page, "Hosts of app/");
+  await expect(hosts).toContainText(/version 1 Refuses.*has failed.*version 2 Current/s);
+  await expect(hosts.locator("pre")).toHaveText(html);
+  await expect(hosts.locator("img, b")).toHaveCount(0);
 });

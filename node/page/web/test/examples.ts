@@ -93,6 +93,7 @@ export function node(changes: Partial<Serving> = {}, seconds = 0): Serving {
     collection: { waiting_count: 0, grace_ms: 3_600_000, holders: [] },
     members: [member(2), member(3)],
     redis: null,
+    rollouts: [],
     edges: [],
     mirrors: [],
     sessions: { ok_count: 214, failed_count: 1, received_count: 1930, sent_count: 88_412 },

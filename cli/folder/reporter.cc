@@ -1,0 +1,133 @@
+#include "cli/folder/reporter.h"
+
+#include <unistd.h>
+
+#include <array>
+#include <climits>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "cli/client/outcome.h"
+#include "cli/terminal/error_message.h"
+#include "cli/terminal/text.h"
+
+namespace slipstream::cli {
+namespace {
+
+constexpr absl::Duration kReportInterval = absl::Seconds(10);
+constexpr absl::Duration kReportRetryPause = absl::Seconds(1);
+constexpr size_t kReportTextBytesMax = 400;
+
+// Returns lines of UTF-8, with no more than `bytes_max`.
+std::string AsReportText(absl::string_view bytes, size_t bytes_max = kReportTextBytesMax) {
+  std::vector<std::string> lines = absl::StrSplit(bytes, '\n');
+  for (std::string& line : lines) {
+    if (!IsUtf8(line)) line = Escape(line);
+  }
+  std::string text = absl::StrJoin(lines, "\n").substr(0, bytes_max);
+  while (!IsUtf8(text)) text.pop_back();
+  return text;
+}
+
+}  // namespace
+
+Reporter::Reporter(const std::string& prefix, const std::string& directory, const Session* session,
+                   Say say)
+    : session_(*session), say_(std::move(say)) {
+  std::array<char, HOST_NAME_MAX + 1> host = {};
+  ::gethostname(host.data(), HOST_NAME_MAX);
+  report_.set_prefix(prefix);
+  report_.set_host(AsReportText(host.data()));
+  report_.set_directory(AsReportText(directory));
+}
+
+Reporter::~Reporter() {
+  {
+    absl::MutexLock lock(&mutex_);
+    ends_ = true;
+  }
+  if (thread_.joinable()) thread_.join();
+}
+
+void Reporter::Start() { thread_ = std::thread(&Reporter::Run, this); }
+
+void Reporter::Run() {
+  std::unique_ptr<Client> client;
+  std::string sent;
+  const auto has_news = [&]() ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
+    return ends_ || report_.SerializeAsString() != sent;
+  };
+  for (absl::Duration pause;;) {
+    v1::FolderReport report;
+    {
+      absl::MutexLock lock(&mutex_);
+      mutex_.AwaitWithTimeout(absl::Condition(&has_news), pause);
+      if (ends_) return;
+      report = report_;
+    }
+    sent = report.SerializeAsString();
+    absl::Status status;
+    if (client == nullptr) {
+      auto connected = Client::Connect(session_.nodes, session_.timeout);
+      status = connected.status();
+      if (connected.ok()) client = *std::move(connected);
+    }
+    if (status.ok()) status = client->ReportFolder(report);
+    if (!status.ok() && client != nullptr && !client->MoveOn().ok()) client.reset();
+    Tell(status);
+    pause = IsTransient(status) ? kReportRetryPause : kReportInterval;
+  }
+}
+
+void Reporter::SendLast(Client& client) {
+  absl::ReleasableMutexLock lock(&mutex_);
+  v1::FolderReport report = report_;
+  lock.Release();
+  report.set_is_last(true);
+  Tell(client.ReportFolder(report));
+}
+
+// The watch tells of a node that is away, and one of version 0.5.0 takes no reports.
+void Reporter::Tell(const absl::Status& status) {
+  if (IsTransient(status) || absl::IsUnimplemented(status)) return;
+  if (std::exchange(told_, status.code()) != status.code() && !status.ok())
+    say_("warning: the node keeps no report of this folder: " + DescribeError(status));
+}
+
+void Reporter::NoteSwap() {
+  absl::MutexLock lock(&mutex_);
+  report_.clear_version();
+}
+
+void Reporter::NoteRunning(const VersionName& version) {
+  absl::MutexLock lock(&mutex_);
+  report_.set_number(version.number);
+  report_.set_version(version.id);
+}
+
+void Reporter::NoteRefusal(const VersionName& version, const absl::Status& why,
+                           absl::string_view output) {
+  absl::MutexLock lock(&mutex_);
+  report_.set_refused_number(version.number);
+  report_.set_refused_version(version.id);
+  report_.set_error(AsReportText(why.message()));
+  report_.set_output(AsReportText(output, kCheckOutputBytesMax));
+}
+
+void Reporter::ClearRefusal() {
+  absl::MutexLock lock(&mutex_);
+  report_.clear_refused_number();
+  report_.clear_refused_version();
+  report_.clear_error();
+  report_.clear_output();
+}
+
+void Reporter::NoteWarning(absl::string_view warning) {
+  absl::MutexLock lock(&mutex_);
+  report_.set_warning(AsReportText(warning));
+}
+
+}  // namespace slipstream::cli

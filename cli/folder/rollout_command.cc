@@ -1,0 +1,68 @@
+#include "cli/folder/rollout_command.h"
+
+#include <memory>
+
+#include "absl/strings/str_cat.h"
+#include "base/status_macros.h"
+#include "cli/client/client.h"
+#include "cli/folder/manifest.h"
+#include "cli/mirror/offers.h"
+#include "cli/report/rollout_report.h"
+#include "cli/terminal/exit_code.h"
+#include "cli/terminal/text.h"
+
+namespace slipstream::cli {
+
+absl::Status RolloutCommand::Run(Session& session) {
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectAt(v1::LEVEL_QUORUM, session));
+  const absl::StatusOr<v1::GetResponse> held = client->Get(goal_.prefix + kManifestPath);
+  if (absl::IsNotFound(held.status()))
+    return absl::NotFoundError(absl::StrCat("nothing was applied to ", Quote(goal_.prefix)));
+  SLIP_RETURN_IF_ERROR(held.status());
+  SLIP_ASSIGN_OR_RETURN(const Manifest manifest, ParseManifest(held->value()));
+  goal_.version = base::VersionIdOf(held->value());
+  v1::Rollout seen;
+  absl::Status status;
+  if (waits_) {
+    status = AwaitRolloutAtHosts(goal_, session, seen);
+  } else {
+    SLIP_ASSIGN_OR_RETURN(const v1::ListRolloutsResponse listed,
+                          client->ListRollouts(goal_.prefix));
+    if (!listed.rollouts().empty()) seen = listed.rollouts(0);
+  }
+  if (session.format == OutputFormat::kJson) {
+    session.out << Line({{"number", manifest.number}, {"hosts", HostsJson(seen)}});
+  } else {
+    session.out << "The prefix has " << DescribeVersion(manifest) << "\n\n"
+                << (seen.hosts().empty() ? "No host has reported.\n" : HostsText(seen));
+  }
+  return status;
+}
+
+void RolloutCommand::Register(CommandLine& line) {
+  CLI::App& rollout = line.Add(
+      {.name = "rollout",
+       .help = {.group = "Keys",
+                .summary = "Show which hosts run which version of a folder",
+                .details =
+                    "Lists the hosts whose slipctl sync has reported, with their errors.\n\n"
+                    "With --wait it exits with 0 when every connected host runs the present\n"
+                    "version, with 1 when one refuses it or is missing, and with 6 when a later\n"
+                    "version has come. The default timeout is 2m.",
+                .examples = {"slipctl rollout --prefix config/nginx/",
+                             "slipctl rollout --prefix config/nginx/ --wait --allow-missing"}},
+       .timeout = absl::Minutes(2)},
+      [this](Session& session) -> absl::StatusOr<ExitCode> {
+        SLIP_RETURN_IF_ERROR(Run(session));
+        return ExitCode::kOk;
+      });
+  rollout.add_option("--prefix", goal_.prefix, "What the folder's keys begin with")
+      ->type_name("PREFIX")
+      ->required()
+      ->check(WhyNoFolderPrefix);
+  CLI::Option* const wait =
+      rollout.add_flag("--wait", waits_, "Wait until every connected host runs the version");
+  rollout.add_flag("--allow-missing", goal_.allows_missing, kAllowMissingHelp)->needs(wait);
+}
+
+}  // namespace slipstream::cli
