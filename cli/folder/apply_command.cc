@@ -4,7 +4,7 @@
 #include "base/arguments.h"
 #include "base/status_macros.h"
 #include "cli/folder/folder.h"
-#include "cli/folder/rollout_run.h"
+#include "cli/rollout/rollout_run.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/session.h"
 

@@ -13,9 +13,9 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "cli/folder/key_feed.h"
-#include "cli/folder/reporter.h"
 #include "cli/folder/sync_options.h"
 #include "cli/folder/target_folder.h"
+#include "cli/rollout/reporter.h"
 #include "cli/terminal/session.h"
 #include "cli/terminal/shell.h"
 

@@ -3,7 +3,7 @@
 #define SLIPSTREAM_CLI_FOLDER_ROLLOUT_COMMAND_H_
 
 #include "absl/status/status.h"
-#include "cli/folder/rollout_run.h"
+#include "cli/rollout/rollout_run.h"
 #include "cli/terminal/command_line.h"
 
 namespace slipstream::cli {

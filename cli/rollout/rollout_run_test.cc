@@ -1,4 +1,4 @@
-#include "cli/folder/rollout_run.h"
+#include "cli/rollout/rollout_run.h"
 
 #include <vector>
 

@@ -1,4 +1,4 @@
-#include "cli/folder/rollout_run.h"
+#include "cli/rollout/rollout_run.h"
 
 #include <algorithm>
 #include <memory>
@@ -8,9 +8,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "base/manifest_key.h"
 #include "base/status_macros.h"
 #include "cli/client/client.h"
-#include "cli/folder/folder.h"
 #include "cli/mirror/offers.h"
 #include "cli/mirror/poll.h"
 #include "cli/report/fleet_report.h"
@@ -82,7 +82,7 @@ absl::Status AwaitRolloutAtHosts(const RolloutGoal& goal, const Session& session
     }
     // For any digest, the node first catches up with a majority.
     SLIP_RETURN_IF_ERROR(
-        client->RootOfPrefix(goal.prefix + kManifestPath, kHostsCallTimeoutMax).status());
+        client->RootOfPrefix(goal.prefix + base::kManifestPath, kHostsCallTimeoutMax).status());
     const std::string caught_up = client->endpoint();
     SLIP_ASSIGN_OR_RETURN(seen, ReadRollout(goal.prefix, *client));
     is_unanswered = false;

@@ -1,7 +1,7 @@
 // What slipctl rollout and apply ask of the hosts' reports. What users may rely on:
 // docs/folders.md.
-#ifndef SLIPSTREAM_CLI_FOLDER_ROLLOUT_RUN_H_
-#define SLIPSTREAM_CLI_FOLDER_ROLLOUT_RUN_H_
+#ifndef SLIPSTREAM_CLI_ROLLOUT_ROLLOUT_RUN_H_
+#define SLIPSTREAM_CLI_ROLLOUT_ROLLOUT_RUN_H_
 
 #include <string>
 
@@ -34,4 +34,4 @@ void WarnOfOldEdges(const std::string& prefix, const Session& session);
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_FOLDER_ROLLOUT_RUN_H_
+#endif  // SLIPSTREAM_CLI_ROLLOUT_ROLLOUT_RUN_H_

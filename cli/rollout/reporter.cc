@@ -1,4 +1,4 @@
-#include "cli/folder/reporter.h"
+#include "cli/rollout/reporter.h"
 
 #include <unistd.h>
 

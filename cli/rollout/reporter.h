@@ -1,6 +1,6 @@
 // Reporter: keeps the report of a sync, and tells its node.
-#ifndef SLIPSTREAM_CLI_FOLDER_REPORTER_H_
-#define SLIPSTREAM_CLI_FOLDER_REPORTER_H_
+#ifndef SLIPSTREAM_CLI_ROLLOUT_REPORTER_H_
+#define SLIPSTREAM_CLI_ROLLOUT_REPORTER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -63,4 +63,4 @@ class Reporter {
 
 }  // namespace slipstream::cli
 
-#endif  // SLIPSTREAM_CLI_FOLDER_REPORTER_H_
+#endif  // SLIPSTREAM_CLI_ROLLOUT_REPORTER_H_
