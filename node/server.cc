@@ -209,7 +209,8 @@ absl::Status Server::Open(storage::FileSystem* fs) {
               .write_level = options_.write_level,
               .mirrored = mirrored_,
               .gaps = options_.edge.prefixes.empty() ? nullptr : &gaps_};
-  fleet_ = std::make_unique<Fleet>(&service_, FleetOptions());
+  fleet_ = std::make_unique<Fleet>(
+      &service_, FleetOptions{.hosts = {.is_of_one_machine = !options_.edge.hub.empty()}});
   serving_ = {.service = &service_,
               .replica = replica_.get(),
               .commits = commits_.get(),

@@ -228,7 +228,7 @@ absl::StatusOr<ApplyPlan> MakeApplyPlan(const Source& local, const HeldKeys& hel
   FindMaybePrivate(local, held, plan);
   if (plan.present.has_value()) {
     CompareModes(before, plan);
-    plan.locks_out = !local.folder.files.contains(kModesPath) && LocksOut(before, plan.wanted);
+    plan.locks_out = !local.declares_modes && LocksOut(before, plan.wanted);
     FindExposed(held, plan);
     FindExposedCopies(held, plan);
     RememberRemoved(held, plan);

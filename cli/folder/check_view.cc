@@ -23,7 +23,7 @@ absl::Status EnterView(const CheckView& view) {
   // Else the mounts would show outside.
   if (::unshare(CLONE_NEWNS) != 0 ||
       ::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0)
-    return DiskError("make a mount namespace for", view.target);
+    return DiskError("make one for", view.target);
   for (const std::string& path : {view.target, view.current}) {
     if (::mkdir(path.c_str(), kPlaceholderMode) != 0 && errno != EEXIST)
       return DiskError("make", path);

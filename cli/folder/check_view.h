@@ -18,7 +18,7 @@ struct CheckView {
 };
 
 // Calls `run` on a thread with a mount namespace of its own, which the processes that it starts
-// share. Does not call it if that fails, as it does without the rights of root.
+// share. Does not call it if that fails, as it does without CAP_SYS_ADMIN.
 absl::Status RunInView(const CheckView& view, absl::FunctionRef<void()> run);
 
 // Returns whether an empty folder is one that stood in for an absent target during a check.

@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "base/status_macros.h"
 #include "cli/folder/exclusion.h"
 #include "cli/folder/manifest.h"
@@ -60,6 +61,8 @@ absl::StatusOr<ModeLine> ParseModeLine(absl::string_view line) {
   absl::string_view pattern = absl::StripTrailingAsciiWhitespace(line.substr(0, gap));
   if (pattern.size() > 2 && pattern.front() == '"' && pattern.back() == '"')
     pattern = pattern.substr(1, pattern.size() - 2);
+  else if (pattern.find_first_of(" {") != absl::string_view::npos)
+    return absl::InvalidArgumentError("must have one pattern; quote a name with spaces or braces");
   if (absl::StartsWith(pattern, "!"))
     return absl::InvalidArgumentError("begins with !; give those paths a later line instead");
   const bool is_top = pattern == "." || pattern == "./" || pattern == "/";
@@ -105,6 +108,9 @@ absl::Status Declare(Source& source) {
                         ParseModeLines(folder.files.at(kModesPath).bytes()));
   // The checkout has given that file what it gives to all.
   const FileMode usual = folder.modes.at(kModesPath);
+  folder.files.erase(kModesPath);
+  folder.modes.erase(kModesPath);
+  source.declares_modes = true;
   std::vector<std::string> undeclared;
   for (auto& [path, mode] : folder.modes) {
     if (const std::optional<FileMode> declared = DeclaredModeOf(path, lines)) {
@@ -114,8 +120,7 @@ absl::Status Declare(Source& source) {
     if ((ReadingBitsOf(path) & FolderModeFor(usual) & ~mode) != 0)
       undeclared.push_back(absl::StrFormat("%s %03o", Escape(path), mode));
     mode = (mode & kOwnerExecutes) != 0 ? kExecutableMode : kPlainMode;
-    if (IsPrivate(kModesPath, usual) && !IsFolderPath(path) && path != kModesPath)
-      source.maybe_private.insert(path);
+    if (IsPrivate(kModesPath, usual) && !IsFolderPath(path)) source.maybe_private.insert(path);
   }
   for (const ModeLine& line : lines) {
     if (!line.is_used)
@@ -123,10 +128,30 @@ absl::Status Declare(Source& source) {
           absl::StrCat("line ", line.number, " of ", kModesPath, " names no path"));
   }
   return RefuseFaults(
-      absl::StrCat("nothing was changed, as paths are private here, and would not be "
-                   "on the hosts; give each a line in ",
-                   kModesPath, ", such as"),
+      absl::StrCat("nothing was changed, as paths are private here, and would not be on the hosts; "
+                   "run chmod if a umask has done that, or else give each a line in ",
+                   kModesPath),
       undeclared);
+}
+
+// To pass such a file over would leave private files readable.
+absl::Status RefuseLookalikes(const Folder& checkout) {
+  const auto is_alike = [](const std::string& path) {
+    const std::string name = absl::AsciiStrToLower(path.substr(path.rfind('/') + 1));
+    const absl::string_view stem = absl::StripSuffix(absl::StripPrefix(name, "."), ".txt");
+    return stem == "slipstream-modes" || stem == "slipstream_modes";
+  };
+  std::vector<std::string> faults;
+  for (const auto& [path, content] : checkout.files) {
+    if (path != kModesPath && is_alike(path)) faults.push_back(Quote(path));
+  }
+  for (const auto& [path, target] : checkout.links) {
+    if (is_alike(path)) faults.push_back(Quote(path) + " is a link");
+  }
+  return RefuseFaults(
+      absl::StrCat("nothing was changed: only a file ", kModesPath,
+                   " at the top of the applied folder declares modes; move or exclude"),
+      faults);
 }
 
 // A checkout under the umask 0 has not asked for that.
@@ -146,6 +171,7 @@ void DropWritingOfOthers(Source& source) {
 }  // namespace
 
 absl::StatusOr<Source> SettleModes(Folder checkout) {
+  SLIP_RETURN_IF_ERROR(RefuseLookalikes(checkout));
   Source source{.folder = std::move(checkout)};
   if (source.folder.files.contains(kModesPath)) {
     SLIP_RETURN_IF_ERROR(Declare(source));

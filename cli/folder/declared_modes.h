@@ -11,18 +11,17 @@
 
 namespace slipstream::cli {
 
-inline constexpr char kModesPath[] = ".slipstream-modes";
-
 // A folder as it is to be applied.
 struct Source {
   Folder folder;
+  bool declares_modes = false;
   // The files that are readable only by default, while the checkout cannot tell a private one.
   std::set<std::string> maybe_private = {};
   std::vector<std::string> notes = {};  // For the user.
 };
 
 // `checkout` has the modes of the disk. FAILED_PRECONDITION names the wrong lines of its modes
-// file, or the private paths that have no line.
+// file, the private paths that have no line, and what looks like that file but would not count.
 absl::StatusOr<Source> SettleModes(Folder checkout);
 
 }  // namespace slipstream::cli

@@ -28,9 +28,8 @@ Folder Checkout(const std::string& lines, FileMode umask = 0022) {
   return folder;
 }
 
-const FileModes kDeclared = {{"./", 0755},          {kModesPath, 0644}, {"a.conf", 0644},
-                             {"run", 0755},         {"tls/", 0750},     {"tls/a b.key", 0400},
-                             {"tls/site.key", 0600}};
+const FileModes kDeclared = {{"./", 0755},   {"a.conf", 0644},      {"run", 0755},
+                             {"tls/", 0750}, {"tls/a b.key", 0400}, {"tls/site.key", 0600}};
 
 std::string ErrorOf(const Folder& checkout) {
   return std::string(SettleModes(checkout).status().message());
@@ -58,8 +57,20 @@ TEST(DeclaredModesTest, ReadsTheFileAsEditorsSaveIt) {
 }
 
 TEST(DeclaredModesTest, NamesAWrongLine) {
-  for (const char* line : {"*.key", "600 *.key", "*.key 4755", "*.key 200", "!a 600", "\xff 600"})
+  for (const char* line : {"*.key", "600 *.key", "*.key 4755", "*.key 200", "!a 600",
+                           "*.key *.pem 600", "*.key = 600", "*.{key,pem} 600", "\xff 600"})
     EXPECT_THAT(ErrorOf(Checkout(std::string("run 700\r\n") + line)), HasSubstr("line 2,")) << line;
+}
+
+TEST(DeclaredModesTest, RefusesWhatOnlyLooksLikeTheFile) {
+  for (const char* path : {"tls/.slipstream-modes", ".slipstream-modes.txt", "slipstream_modes"}) {
+    Folder checkout = Checkout("");
+    checkout.files.emplace(path, kLines);
+    EXPECT_THAT(ErrorOf(checkout), HasSubstr(path));
+  }
+  Folder linked = Checkout("");
+  linked.links[kModesPath] = "../modes";
+  EXPECT_THAT(ErrorOf(linked), HasSubstr("is a link"));
 }
 
 TEST(DeclaredModesTest, TellsOfALineThatNamesNothing) {

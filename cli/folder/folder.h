@@ -29,6 +29,9 @@ using base::kManifestPath;
 inline constexpr char kLockPath[] = ".slipstream/lock";
 inline constexpr char kIntentPath[] = ".slipstream/intent";
 
+// In a checkout. It is in no version, as a service may read all files of its folder.
+inline constexpr char kModesPath[] = ".slipstream-modes";
+
 inline constexpr char kTopPath[] = "./";
 
 using FileMode = uint32_t;

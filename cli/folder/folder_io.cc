@@ -89,7 +89,8 @@ class FolderReader {
   }
 
   bool IsExcluded(const std::string& path) const {
-    return absl::c_any_of(excluded_, [&](const Exclusion& each) { return each.Matches(path); });
+    return path != kModesPath &&
+           absl::c_any_of(excluded_, [&](const Exclusion& each) { return each.Matches(path); });
   }
 
   absl::Status ReadEntry(const std::string& path) {

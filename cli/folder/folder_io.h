@@ -13,7 +13,8 @@
 
 namespace slipstream::cli {
 
-// Follows no link. Leaves out the bits of modes beyond kModeMax, and what is `excluded`.
+// Follows no link. Leaves out the bits of modes beyond kModeMax, and what is `excluded`, but
+// never kModesPath.
 // FAILED_PRECONDITION names special files, and files that are unreadable, too large or of a bad
 // name.
 absl::StatusOr<Folder> ReadFolder(const std::string& top,

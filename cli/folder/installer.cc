@@ -140,7 +140,7 @@ absl::StatusOr<Outcome> Installer::Place(const Manifest& manifest, const Files& 
                      ", which takes --allow-outside-links: ", NamePaths(outside)));
   }
   const auto check = [&](const CheckView& view) {
-    warning_.clear();
+    earlier_warning_ = std::exchange(warning_, "");
     const absl::Status status = RunCheck(view, files);
     if (const std::string process = FindProcessWithin(view.target); status.ok() && !process.empty())
       Warn(process + " works in the folder, and so stays in the old one; start it elsewhere");
@@ -160,9 +160,19 @@ absl::StatusOr<Outcome> Installer::Place(const Manifest& manifest, const Files& 
 absl::Status Installer::RunCheck(const CheckView& view, const Files& files) {
   if (options_.check.empty()) return absl::OkStatus();
   absl::Status status;
-  if (!options_.shuns_namespace &&
-      RunInView(view, [&] { status = RunCheckAt(view.staged, view.current); }).ok())
-    return status;
+  const absl::Status viewed =
+      options_.shuns_namespace
+          ? absl::CancelledError()
+          : RunInView(view, [&] { status = RunCheckAt(view.staged, view.current); });
+  if (viewed.ok()) return status;
+  // The service of the packages has "true" for no check.
+  if (!options_.shuns_namespace && !absl::StrContains(options_.check, "SLIPCTL_DIR") &&
+      options_.check != "true") {
+    Warn(
+        absl::StrCat("there is no mount namespace, so --check reads the old version unless it "
+                     "uses $SLIPCTL_DIR (",
+                     viewed.message(), ")"));
+  }
   WarnOfAbsolutePaths(files);
   return RunCheckAt(view.staged, view.target);
 }
@@ -183,7 +193,7 @@ absl::Status Installer::RunCheckAt(const std::string& staged, const std::string&
 
 void Installer::Warn(const std::string& warning) {
   absl::StrAppend(&warning_, warning_.empty() ? "" : "; ", warning);
-  if (std::exchange(told_warning_, warning) != warning) Say("warning: " + warning);
+  if (!absl::StrContains(earlier_warning_, warning)) Say("warning: " + warning);
 }
 
 void Installer::WarnOfAbsolutePaths(const Files& files) {
@@ -193,9 +203,9 @@ void Installer::WarnOfAbsolutePaths(const Files& files) {
     if (absl::StrContains(content.bytes(), top)) paths.insert(path);
   }
   if (paths.empty()) return;
-  Warn(absl::StrCat(Escape(top), " stands in ", NamePaths(paths),
-                    "; without a mount namespace, which takes root, a check that follows such a "
-                    "path reads the old version, so make it relative"));
+  Warn(absl::StrCat(
+      Escape(top), " stands in ", NamePaths(paths),
+      "; a check that follows such a path reads the old version, so make it relative"));
 }
 
 absl::StatusOr<Manifest> Installer::FindVersion(const SyncedKeys& keys) const {

@@ -75,7 +75,7 @@ class Installer {
   VersionName placed_;                              // That of `last_`.
   std::string check_output_;                        // Of the last check, if that has failed.
   std::string warning_;                             // Of the last check.
-  std::string told_warning_;
+  std::string earlier_warning_;
   bool has_told_of_edit_ = false;
   bool is_settled_ = false;           // The last Install has succeeded.
   absl::Mutex streams_mutex_;         // Held while a line is written to the session's streams.

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "base/arguments.h"
 #include "base/status_macros.h"
 #include "cli/client/client.h"
 #include "cli/folder/manifest.h"
@@ -12,6 +13,28 @@
 #include "cli/terminal/text.h"
 
 namespace slipstream::cli {
+namespace {
+
+// A host that still reports is listed again at once.
+absl::Status ForgetHost(const std::string& prefix, const std::string& name, Client& client) {
+  SLIP_ASSIGN_OR_RETURN(const v1::ListRolloutsResponse listed, client.ListRollouts(prefix));
+  absl::Status status = absl::NotFoundError(absl::StrCat("no host is named ", Quote(name)));
+  for (const v1::Rollout& rollout : listed.rollouts()) {
+    for (const v1::FolderHost& host : rollout.hosts()) {
+      if (host.name() != name && absl::StrCat(host.name(), ":", host.report().directory()) != name)
+        continue;
+      if (host.key().empty()) {
+        return absl::FailedPreconditionError(absl::StrCat(
+            Quote(name), " reports at an edge; run slipctl rollout with --forget there"));
+      }
+      SLIP_RETURN_IF_ERROR(client.Delete(host.key()).status());
+      status = absl::OkStatus();
+    }
+  }
+  return status;
+}
+
+}  // namespace
 
 absl::Status RolloutCommand::Run(Session& session) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectAt(v1::LEVEL_QUORUM, session));
@@ -20,6 +43,7 @@ absl::Status RolloutCommand::Run(Session& session) {
     return absl::NotFoundError(absl::StrCat("nothing was applied to ", Quote(goal_.prefix)));
   SLIP_RETURN_IF_ERROR(held.status());
   SLIP_ASSIGN_OR_RETURN(const Manifest manifest, ParseManifest(held->value()));
+  if (!forgotten_.empty()) SLIP_RETURN_IF_ERROR(ForgetHost(goal_.prefix, forgotten_, *client));
   goal_.version = base::VersionIdOf(held->value());
   v1::Rollout seen;
   absl::Status status;
@@ -63,6 +87,9 @@ void RolloutCommand::Register(CommandLine& line) {
   CLI::Option* const wait =
       rollout.add_flag("--wait", waits_, "Wait until every connected host runs the version");
   rollout.add_flag("--allow-missing", goal_.allows_missing, kAllowMissingHelp)->needs(wait);
+  rollout.add_option("--forget", forgotten_, "Forget a host whose sync has ended for good")
+      ->type_name("HOST[:DIR]")
+      ->check(base::WhyNoValue);
 }
 
 }  // namespace slipstream::cli

@@ -2,6 +2,8 @@
 #ifndef SLIPSTREAM_CLI_FOLDER_ROLLOUT_COMMAND_H_
 #define SLIPSTREAM_CLI_FOLDER_ROLLOUT_COMMAND_H_
 
+#include <string>
+
 #include "absl/status/status.h"
 #include "cli/rollout/rollout_run.h"
 #include "cli/terminal/command_line.h"
@@ -19,6 +21,7 @@ class RolloutCommand {
 
   RolloutGoal goal_;
   bool waits_ = false;
+  std::string forgotten_;
 };
 
 }  // namespace slipstream::cli

@@ -30,6 +30,19 @@ std::optional<std::string> BehindTop(const std::string& pattern, const std::stri
   return std::nullopt;
 }
 
+// Returns that of a folder above `top` in the same repository; empty if there is none.
+std::string FindModesAbove(const std::string& top) {
+  std::error_code missing;
+  std::string found;
+  for (std::filesystem::path place = std::filesystem::canonical(top, missing);
+       !std::filesystem::exists(place / ".git", missing);) {
+    if (!place.has_relative_path()) return "";
+    place = place.parent_path();
+    if (std::filesystem::exists(place / kModesPath, missing)) found = place / kModesPath;
+  }
+  return found;
+}
+
 }  // namespace
 
 absl::StatusOr<Source> ReadSource(const std::string& top, const std::vector<std::string>& patterns,
@@ -42,6 +55,12 @@ absl::StatusOr<Source> ReadSource(const std::string& top, const std::vector<std:
   }
   SLIP_RETURN_IF_ERROR(AwaitGit(top, environment));
   SLIP_ASSIGN_OR_RETURN(Folder first, ReadFolder(top, excluded));
+  if (const std::string above = FindModesAbove(top);
+      !above.empty() && !first.files.contains(kModesPath)) {
+    return absl::FailedPreconditionError(absl::StrCat("nothing was changed: ", Escape(above),
+                                                      " does not count for ", Escape(top),
+                                                      "; give that folder such a file of its own"));
+  }
   const std::string digest = DigestOf(first.files);
   first.files.clear();  // The two need not be in memory together.
   // If the reads agree, they show the files as they are now, and so outside of any checkout.

@@ -39,6 +39,16 @@ const char* DescribeHostState(v1::HostState state) {
   }
 }
 
+// Returns the name of a host, with the folder if it has several.
+std::string LabelOfHost(const v1::Rollout& rollout, int index) {
+  const v1::FolderHost& host = rollout.hosts(index);
+  const auto has_name = [&](int other) {
+    return other >= 0 && other < rollout.hosts_size() && rollout.hosts(other).name() == host.name();
+  };
+  const bool has_several = host.has_report() && (has_name(index - 1) || has_name(index + 1));
+  return has_several ? absl::StrCat(host.name(), ":", host.report().directory()) : host.name();
+}
+
 // Hosts mostly have the same trouble, which then stands once.
 std::string HostTroublesText(const v1::Rollout& rollout) {
   std::map<std::pair<std::string, std::string>, std::vector<std::string>> names_by_trouble;
@@ -64,8 +74,8 @@ std::string HostTroublesText(const v1::Rollout& rollout) {
 
 std::string NameHosts(const v1::Rollout& rollout, const std::set<v1::HostState>& states) {
   std::vector<std::string> names;
-  for (const v1::FolderHost& host : rollout.hosts()) {
-    if (states.contains(host.state())) names.push_back(host.name());
+  for (int index = 0; index < rollout.hosts_size(); ++index) {
+    if (states.contains(rollout.hosts(index).state())) names.push_back(LabelOfHost(rollout, index));
   }
   return ListEdgeLabels(names);
 }
@@ -73,8 +83,10 @@ std::string NameHosts(const v1::Rollout& rollout, const std::set<v1::HostState>&
 std::string HostsText(const v1::Rollout& rollout) {
   if (rollout.hosts().empty()) return "";
   std::map<std::pair<uint64_t, v1::HostState>, std::vector<std::string>, std::greater<>> groups;
-  for (const v1::FolderHost& host : rollout.hosts())
-    groups[{host.report().number(), host.state()}].push_back(host.name());
+  for (int index = 0; index < rollout.hosts_size(); ++index) {
+    const v1::FolderHost& host = rollout.hosts(index);
+    groups[{host.report().number(), host.state()}].push_back(LabelOfHost(rollout, index));
+  }
   Table table({{"RUNS"}, {"STATE"}, {"COUNT", Table::Align::kRight}, {"HOSTS"}});
   for (const auto& [group, names] : groups) {
     table.AddRow(
@@ -113,7 +125,7 @@ void ExamineRollouts(const v1::ListRolloutsResponse& listed, Health& health) {
                                        names, "; slipctl rollout says more."));
     };
     add(v1::HOST_STATE_REFUSES, " is refused at ", health.tasks);
-    add(v1::HOST_STATE_SILENT, " does not run, and sync is silent, at ", health.tasks);
+    add(v1::HOST_STATE_SILENT, " may not run, as sync is silent, at ", health.tasks);
     if (rollout.age_ms() >= kLagMinMs)
       add(v1::HOST_STATE_BEHIND, " does not run yet at ", health.tasks);
   }

@@ -2,12 +2,14 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <climits>
 #include <memory>
 #include <utility>
 #include <vector>
 
+#include "absl/random/random.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cli/client/outcome.h"
@@ -17,7 +19,8 @@
 namespace slipstream::cli {
 namespace {
 
-constexpr absl::Duration kReportInterval = absl::Seconds(10);
+constexpr absl::Duration kReportInterval = absl::Seconds(5);
+constexpr absl::Duration kReportTimeoutMax = absl::Seconds(5);
 constexpr absl::Duration kReportRetryPause = absl::Seconds(1);
 constexpr size_t kReportTextBytesMax = 400;
 
@@ -39,6 +42,7 @@ Reporter::Reporter(const std::string& prefix, const std::string& directory, cons
     : session_(*session), say_(std::move(say)) {
   std::array<char, HOST_NAME_MAX + 1> host = {};
   ::gethostname(host.data(), HOST_NAME_MAX);
+  report_.set_run(absl::Uniform<uint64_t>(absl::BitGen()));
   report_.set_prefix(prefix);
   report_.set_host(AsReportText(host.data()));
   report_.set_directory(AsReportText(directory));
@@ -57,6 +61,7 @@ void Reporter::Start() { thread_ = std::thread(&Reporter::Run, this); }
 void Reporter::Run() {
   std::unique_ptr<Client> client;
   std::string sent;
+  bool is_first = true;
   const auto has_news = [&]() ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
     return ends_ || report_.SerializeAsString() != sent;
   };
@@ -69,14 +74,17 @@ void Reporter::Run() {
       report = report_;
     }
     sent = report.SerializeAsString();
+    report.set_is_first(is_first);
     absl::Status status;
     if (client == nullptr) {
-      auto connected = Client::Connect(session_.nodes, session_.timeout);
+      auto connected =
+          Client::Connect(session_.nodes, std::min(session_.timeout, kReportTimeoutMax));
       status = connected.status();
       if (connected.ok()) client = *std::move(connected);
     }
     if (status.ok()) status = client->ReportFolder(report);
     if (!status.ok() && client != nullptr && !client->MoveOn().ok()) client.reset();
+    is_first = is_first && !status.ok();
     Tell(status);
     pause = IsTransient(status) ? kReportRetryPause : kReportInterval;
   }
@@ -86,6 +94,7 @@ void Reporter::SendLast(Client& client) {
   absl::ReleasableMutexLock lock(&mutex_);
   v1::FolderReport report = report_;
   lock.Release();
+  report.set_is_first(true);
   report.set_is_last(true);
   Tell(client.ReportFolder(report));
 }

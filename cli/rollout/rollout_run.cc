@@ -21,7 +21,7 @@
 namespace slipstream::cli {
 namespace {
 
-// A sync whose node has restarted reports again within this time.
+// A sync whose node has restarted or hangs reports again within this time.
 constexpr absl::Duration kMissingPatience = absl::Seconds(15);
 // A silent node must leave time to ask another.
 constexpr absl::Duration kHostsCallTimeoutMax = absl::Seconds(10);
@@ -51,21 +51,21 @@ absl::Status JudgeRollout(const v1::Rollout& rollout, const RolloutGoal& goal, b
     return absl::FailedPreconditionError("the version is refused at " + names);
   if (const std::string names = NameHosts(rollout, {v1::HOST_STATE_BEHIND}); !names.empty())
     return absl::UnavailableError("the version does not run at " + names);
-  if (absl::c_any_of(rollout.hosts(), [](const v1::FolderHost& host) {
-        return host.awaited() && host.state() != v1::HOST_STATE_RUNS;
-      }))
+  if (absl::c_any_of(rollout.hosts(), [](const v1::FolderHost& host) { return host.awaited(); }))
     return absl::UnavailableError("a node has stopped or started, and edges may still reconnect");
   const absl::StatusCode code =
       is_patient ? absl::StatusCode::kUnavailable : absl::StatusCode::kFailedPrecondition;
-  if (NameHosts(rollout, {v1::HOST_STATE_RUNS}).empty()) {
-    return {code, absl::StrCat("no connected host syncs ", Quote(goal.prefix),
-                               "; is that the prefix of their sync?")};
-  }
   const std::string missing =
       NameHosts(rollout, {v1::HOST_STATE_SILENT, v1::HOST_STATE_UNREPORTED});
+  if (NameHosts(rollout, {v1::HOST_STATE_RUNS}).empty()) {
+    return {code, absl::StrCat("no connected host reports that it syncs ", Quote(goal.prefix),
+                               "; is that their prefix, and has each node version 0.6.0?")};
+  }
   // Even if they are allowed: such a host may be connected, and about to report.
   if (missing.empty() || (goal.allows_missing && !is_patient)) return absl::OkStatus();
-  return {code, absl::StrCat("no sync reports at ", missing, "; --allow-missing passes them over")};
+  return {code, absl::StrCat("no sync reports at ", missing,
+                             "; --allow-missing passes them over, "
+                             "and slipctl rollout --forget retires one")};
 }
 
 absl::Status AwaitRolloutAtHosts(const RolloutGoal& goal, const Session& session,

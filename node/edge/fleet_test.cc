@@ -95,6 +95,24 @@ TEST_F(FleetTest, CallsAHostSilentThatStopsReporting) {
   EXPECT_EQ(state(), v1::HOST_STATE_SILENT);
 }
 
+TEST_F(FleetTest, TakesANewProcessForTheSameHostUnlessTheOldOneReportsAgain) {
+  Fleet fleet(serving().service, {.hosts = {.is_of_one_machine = true}});
+  const auto count_after = [&fleet](uint64_t run, bool is_first) {
+    v1::FolderReport report = FolderAt("/a");
+    report.set_host(std::to_string(run));
+    report.set_run(run);
+    report.set_is_first(is_first);
+    EXPECT_OK(fleet.hosts().Take("web", report));
+    EXPECT_EQ(fleet.hosts().Own().size(), fleet.hosts().Read()->size());
+    return fleet.hosts().Own().size();
+  };
+  EXPECT_EQ(count_after(1, true), 1);
+  EXPECT_EQ(count_after(2, true), 1);
+  EXPECT_EQ(count_after(2, false), 1);
+  EXPECT_EQ(count_after(1, false), 2);
+  EXPECT_EQ(count_after(2, false), 2);
+}
+
 TEST_F(FleetTest, WritesAReportOnceAndBoundsTheReports) {
   Fleet fleet(serving().service, {.hosts = {.folders_max = 2, .of_one_caller_max = 1}});
   ASSERT_OK(fleet.hosts().Take("web", FolderAt("/a")));

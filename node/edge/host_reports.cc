@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/digest.h"
@@ -21,14 +22,27 @@ namespace {
 
 // A host that was retired is forgotten after so long.
 constexpr absl::Duration kHostLife = absl::Hours(24);
-constexpr absl::Duration kHostRenewal = absl::Hours(1);
+// Nobody takes the key of a clone over when its process has ended.
+constexpr absl::Duration kCloneLife = absl::Minutes(1);
+constexpr int kRenewalsPerLife = 6;
 
-std::string HostKeyOf(const std::string& caller, const v1::FolderReport& report) {
+absl::Duration LifeOf(const std::string& key) {
+  return absl::StrContains(key, '/') ? kCloneLife : kHostLife;
+}
+
+std::string HostKeyOf(const std::vector<std::string>& parts) {
   constexpr size_t kDigitCount = 32;
-  std::string parts;
-  for (const std::string& part : {caller, report.host(), report.directory()})
-    absl::StrAppend(&parts, part.size(), " ", part);
-  return absl::StrCat(kHostRecordPrefix, base::ToHex(base::Sha256(parts)).substr(0, kDigitCount));
+  std::string text;
+  for (const std::string& part : parts) absl::StrAppend(&text, part.size(), " ", part);
+  return absl::StrCat(kHostRecordPrefix, base::ToHex(base::Sha256(text)).substr(0, kDigitCount));
+}
+
+// The result has no report if `value` is no record. Any writer may put such a key.
+v1::FolderHost ParseHostRecord(const std::string& value) {
+  google::protobuf::util::JsonParseOptions of_any_version;
+  of_any_version.ignore_unknown_fields = true;
+  v1::FolderHost host;
+  return JsonStringToMessage(value, &host, of_any_version).ok() ? host : v1::FolderHost();
 }
 
 bool IsSilent(const v1::FolderHost& host) { return host.state() == v1::HOST_STATE_SILENT; }
@@ -41,13 +55,14 @@ absl::Status HostReports::Take(const std::string& caller, const v1::FolderReport
     return InvalidField("output",
                         absl::StrCat("a report has at most ", kFolderReportBytesMax, " bytes"));
   }
-  const std::string key = HostKeyOf(caller, report);
   Guest guest{.caller = caller, .host = {}, .heard_at = SteadyNow()};
   guest.host.set_name(report.host());
   *guest.host.mutable_report() = report;
   if (report.is_last()) guest.host.set_state(v1::HOST_STATE_SILENT);
+  guest.host.mutable_report()->clear_is_first();
 
   absl::MutexLock turn(&turn_);
+  SLIP_ASSIGN_OR_RETURN(const std::string key, ChooseKey(caller, report));
   {
     absl::MutexLock lock(&mutex_);
     const auto known = guests_.find(key);
@@ -61,8 +76,40 @@ absl::Status HostReports::Take(const std::string& caller, const v1::FolderReport
     guests_[key] = guest;
     SweepLater();
   }
-  const bool is_stored = guest.heard_at - guest.stored_at < kHostRenewal && IsOwn(key, guest);
+  const bool is_stored =
+      guest.heard_at - guest.stored_at < LifeOf(key) / kRenewalsPerLife && IsOwn(key, guest);
   return is_stored ? absl::OkStatus() : Store(key, std::move(guest));
+}
+
+// A new process takes the key of its folder, as the last one has most likely ended. If that reports
+// again, the two are clones.
+absl::StatusOr<std::string> HostReports::ChooseKey(const std::string& caller,
+                                                   const v1::FolderReport& report) {
+  const std::string main =
+      HostKeyOf({caller, options_.is_of_one_machine ? "" : report.host(), report.directory()});
+  if (report.is_first()) return main;
+  const std::string clone = absl::StrCat(main, "/", absl::Hex(report.run(), absl::kZeroPad16));
+  const auto read = [this](const std::string& key) {
+    return service_.replica->Get(key, WallNow()).value_or(storage::ReadResult());
+  };
+  const v1::FolderHost holder = ParseHostRecord(read(main).value);
+  if (holder.has_report() && holder.report().run() != report.run() && !IsSilent(holder)) {
+    absl::MutexLock lock(&mutex_);
+    const auto own = guests_.find(main);
+    if (own == guests_.end()) return clone;
+    // This node has heard of a later process than the record, if its disk is full.
+    if (own->second.stored == base::Version() && own->second.host.report().run() == report.run())
+      return main;
+    if (own->second.host.report().run() == report.run()) guests_.erase(own);
+    return clone;
+  }
+  if (!read(clone).found) return main;
+  const storage::Mutation removal{.kind = storage::Mutation::Kind::kDelete, .key = clone};
+  SLIP_RETURN_IF_ERROR(
+      service_.Write(/*caller=*/nullptr, {removal}, storage::Atomicity::kEach).status());
+  absl::MutexLock lock(&mutex_);
+  guests_.erase(clone);
+  return main;
 }
 
 absl::Status HostReports::CheckRoom(const std::string& caller) const {
@@ -77,7 +124,7 @@ absl::Status HostReports::CheckRoom(const std::string& caller) const {
   return count < options_.of_one_caller_max ? absl::OkStatus() : refuse(count, " from this client");
 }
 
-// Else the sync has reported at another node since.
+// Else the sync has reported at another node since, or an operator has had it forgotten.
 bool HostReports::IsOwn(const std::string& key, const Guest& guest) const {
   return guest.stored == service_.replica->store().VersionOf(base::KeyIdOf(key));
 }
@@ -88,7 +135,7 @@ absl::Status HostReports::Store(const std::string& key, Guest guest) {
   const storage::Mutation put{
       .key = key,
       .value = value,
-      .expires_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(WallNow() + kHostLife))};
+      .expires_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(WallNow() + LifeOf(key)))};
   SLIP_ASSIGN_OR_RETURN(const storage::WriteResult written,
                         service_.Write(/*caller=*/nullptr, {put}, storage::Atomicity::kEach));
   service_.host->RunWhenDurable(written.lsn, [](const absl::Status&) {});  // Begins a flush.
@@ -107,18 +154,26 @@ void HostReports::SweepLater() {
 void HostReports::Sweep() {
   absl::MutexLock turn(&turn_);
   std::map<std::string, Guest> fallen_silent;
+  std::map<std::string, Guest> silent;
   {
     absl::MutexLock lock(&mutex_);
     const absl::Duration now = SteadyNow();
-    std::erase_if(guests_,
-                  [now](const auto& each) { return now - each.second.heard_at > kHostLife; });
+    std::erase_if(guests_, [now](const auto& each) {
+      return now - each.second.heard_at > LifeOf(each.first);
+    });
     for (auto& [key, guest] : guests_) {
+      if (IsSilent(guest.host)) silent[key].stored = guest.stored;
       if (IsSilent(guest.host) || now - guest.heard_at <= options_.silence_max) continue;
       guest.host.set_state(v1::HOST_STATE_SILENT);
       fallen_silent.emplace(key, guest);
     }
     is_sweeping_ = false;
     if (!guests_.empty()) SweepLater();
+  }
+  for (const auto& [key, guest] : silent) {
+    if (guest.stored == base::Version() || IsOwn(key, guest)) continue;
+    absl::MutexLock lock(&mutex_);
+    guests_.erase(key);
   }
   for (auto& [key, guest] : fallen_silent) {
     // If this fails, the host passes for one that lags, which fails a rollout too.
@@ -130,19 +185,16 @@ absl::StatusOr<std::vector<HostReports::Record>> HostReports::ReadRecords() cons
   const storage::ListRange range = storage::RangeOfPrefix(kHostRecordPrefix);
   SLIP_RETURN_IF_ERROR(CheckKeyIndex(service_, range));
   const std::set<base::ActorId> running = RunningActors(*service_.replica);
-  google::protobuf::util::JsonParseOptions of_any_version;
-  of_any_version.ignore_unknown_fields = true;
   std::vector<Record> records;
   ReplicaList list = service_.replica->List({.range = range});
   for (ListPage page; !page.is_last;) {
     SLIP_ASSIGN_OR_RETURN(page, list.Next({}, WallNow()));
     for (const ListItem& item : page.items) {
-      v1::FolderHost host;
-      // Any writer may put such a key.
-      if (!JsonStringToMessage(item.value, &host, of_any_version).ok() || !host.has_report())
-        continue;
+      v1::FolderHost host = ParseHostRecord(item.value);
+      if (!host.has_report()) continue;
       if (!running.contains(item.version.actor)) host.set_state(v1::HOST_STATE_SILENT);
-      records.push_back({item.key, std::move(host)});
+      host.set_key(item.key);
+      records.push_back({std::move(host), item.version});
     }
   }
   return records;
@@ -161,7 +213,11 @@ absl::Status HostReports::Recall() {
   absl::MutexLock lock(&mutex_);
   for (Record& record : records) {
     record.host.set_state(v1::HOST_STATE_SILENT);
-    guests_.try_emplace(record.key, Guest{"", std::move(record.host), SteadyNow()});
+    const std::string key = std::exchange(*record.host.mutable_key(), "");
+    guests_.try_emplace(key, Guest{.caller = "",
+                                   .host = std::move(record.host),
+                                   .heard_at = SteadyNow(),
+                                   .stored = record.version});
     SweepLater();
   }
   return absl::OkStatus();

@@ -27,6 +27,7 @@ inline constexpr size_t kFolderReportBytesMax = 4 << 10;
 struct HostReportOptions {
   size_t folders_max = 10'000;  // That are reported at this node.
   size_t of_one_caller_max = 2'000;
+  bool is_of_one_machine = false;  // As at an edge. Then the names of hosts tell nothing apart.
   absl::Duration silence_max = absl::Seconds(35);
   absl::Duration sweep_period = absl::Milliseconds(500);
 };
@@ -62,11 +63,13 @@ class HostReports {
     base::Version stored = {};
   };
   struct Record {
-    std::string key;
     v1::FolderHost host;
+    base::Version version;
   };
 
   absl::StatusOr<std::vector<Record>> ReadRecords() const;
+  absl::StatusOr<std::string> ChooseKey(const std::string& caller, const v1::FolderReport& report)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_) ABSL_LOCKS_EXCLUDED(mutex_);
   absl::Status CheckRoom(const std::string& caller) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool IsOwn(const std::string& key, const Guest& guest) const;
   absl::Status Store(const std::string& key, Guest guest) ABSL_EXCLUSIVE_LOCKS_REQUIRED(turn_)

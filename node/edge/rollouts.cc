@@ -39,7 +39,12 @@ v1::FolderHost AtEdge(v1::FolderHost host, const v1::EdgeStatus& edge) {
   host.set_name(edge.name());
   host.set_program_version(edge.has_report() ? edge.report().program_version() : "0.4.0");
   host.set_awaited(edge.awaited());
-  if (!edge.connected()) host.set_state(v1::HOST_STATE_AWAY);
+  const auto goes_on = [&host](const v1::FolderHost& each) {
+    return each.report().prefix() == host.report().prefix() && !each.report().is_last();
+  };
+  if (!edge.connected() ||
+      (host.report().is_last() && absl::c_any_of(edge.report().folders(), goes_on)))
+    host.set_state(v1::HOST_STATE_AWAY);
   return host;
 }
 
@@ -47,8 +52,11 @@ v1::HostState StateOf(const v1::FolderHost& host, const std::string& version) {
   const bool is_away = host.state() == v1::HOST_STATE_AWAY;
   if (!host.has_report()) return is_away ? v1::HOST_STATE_AWAY : v1::HOST_STATE_UNREPORTED;
   if (!version.empty() && host.report().refused_version() == version) return v1::HOST_STATE_REFUSES;
+  // An old report may be wrong by now, as after a restore.
+  const bool is_old = is_away || host.state() == v1::HOST_STATE_SILENT;
+  if (is_old && !host.report().is_last()) return host.state();
   if (!version.empty() && host.report().version() == version) return v1::HOST_STATE_RUNS;
-  return is_away || host.state() == v1::HOST_STATE_SILENT ? host.state() : v1::HOST_STATE_BEHIND;
+  return is_old ? host.state() : v1::HOST_STATE_BEHIND;
 }
 
 }  // namespace

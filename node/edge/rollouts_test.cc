@@ -57,6 +57,14 @@ TEST(RolloutsTest, HoldsEachReportAgainstThePresentVersion) {
               ElementsAre("a runs", "b refuses", "c behind", "d silent", "e away"));
 }
 
+TEST(RolloutsTest, BelievesNoOldReportOfThePresentVersion) {
+  v1::FolderHost silent = HostWith("new");
+  silent.set_state(v1::HOST_STATE_SILENT);
+  v1::EdgeStatus away = EdgeWith("edge", {HostWith("new")});
+  away.set_connected(false);
+  EXPECT_THAT(StatesOf({silent}, {away}), ElementsAre("direct silent", "edge away"));
+}
+
 TEST(RolloutsTest, NamesAnEdgeThatMayHideAHost) {
   v1::EdgeStatus unrelated = EdgeWith("b", {});
   unrelated.mutable_report()->mutable_mirrors(0)->set_prefix("other/");
@@ -76,6 +84,8 @@ TEST(RolloutsTest, TakesASyncThatHasRunOnceAtAMemberForAway) {
   once.mutable_report()->set_is_last(true);
   EXPECT_THAT(StatesOf({once}, {EdgeWith("edge", {once})}),
               ElementsAre("direct away", "edge silent"));
+  EXPECT_THAT(StatesOf({}, {EdgeWith("edge", {once, HostWith("new")})}),
+              testing::UnorderedElementsAre("edge away", "edge runs"));
 }
 
 TEST(RolloutsTest, ACheckInKeepsItsBoundAndSaysWhenFoldersAreLeftOut) {

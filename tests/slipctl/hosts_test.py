@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 """What slipctl rollout and apply --rollout know of the hosts."""
 
+import os
 import pathlib
+import signal
 
 from fixture import CONFLICT, ERROR, NOT_FOUND, OK, SECONDS_MAX, Running, harness, wait_until
 from folders import PREFIX, TestCase, read
@@ -63,10 +65,10 @@ class MemberTest(HostsTestCase):
     self.publish({"a": "3"})
     self.assertEqual(waiting.process.wait(SECONDS_MAX), CONFLICT)
 
-  def test_a_host_goes_on_at_another_member(self):
+  def test_a_host_goes_on_at_another_member_when_its_own_hangs(self):
     self.publish({"a": "1"})
     self.sync(self.nodes[1:])
-    self.nodes[1].kill()
+    os.kill(self.nodes[1].pid, signal.SIGSTOP)
     self.roll_out("2")
     self.assertEqual(self.hosts(), [("runs", 2)])
 
@@ -106,6 +108,11 @@ class EdgeTest(HostsTestCase):
     self.publish({"a": "2"})
     wait_until(lambda: sorted(self.hosts()) == [("runs", 2), ("silent", 1)], "one is silent")
     self.assertIn("sync is silent", self.expect(OK, self.node, "status").text)
+
+    self.assertIn("at an edge", self.expect(ERROR, self.node, "rollout", PREFIX,
+                                            "--forget=web1").error)
+    self.expect(OK, edge, "rollout", PREFIX, f"--forget={os.uname().nodename}:{second.folder}/app")
+    wait_until(lambda: self.hosts() == [("runs", 2)], "the folder is forgotten")
 
   def test_once_at_an_edge_that_is_cut_off_warns(self):
     edge = self.start_edge("web1")

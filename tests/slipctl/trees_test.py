@@ -44,11 +44,20 @@ class ModesTest(TestCase):
       self.assertRegex(self.apply("--yes", code=ERROR).error, '--allow-readable:\n.*"run".*\n.*/b"')
     self.apply("--yes", "--allow-readable")
     self.sync_once()
-    self.assertEqual(modes(self.target), {".": 0o755, ".slipstream-modes": 0o644, "run": 0o755,
-                                          "tls": 0o755, "tls/a.key": 0o600, "tls/b": 0o644})
+    self.assertEqual(modes(self.target), {".": 0o755, "run": 0o755, "tls": 0o755,
+                                          "tls/a.key": 0o600, "tls/b": 0o644})
     for umask in ("000", "022", "027", "077"):
       self.clone(umask)
       self.assertEqual(self.apply("--yes", "-o", "json").json["state"], "unchanged")
+
+  def test_no_exclusion_and_no_folder_further_down_passes_the_modes_over(self):
+    self.commit({".slipstream-modes": "*.key 600", "run": "", "tls/a.key": "1"})
+    self.clone("022")
+    self.apply("--yes", "--exclude=.*")
+    self.sync_once()
+    self.assertEqual(modes(self.target)["tls/a.key"], 0o600)
+    self.assertIn("does not count for", self.expect(ERROR, self.node, "apply", self.source / "tls",
+                                                    "--prefix=tls/", "--yes").error)
 
   def test_without_them_a_umask_changes_nothing_or_is_refused(self):
     self.commit({"run": "", "sites/a": "1"})
@@ -133,6 +142,14 @@ class HostTest(TestCase):
     self.publish({"a": "bad"})
     self.assertRegex(self.sync_as_root(check, code=ERROR), "^good.*--check has failed")
     self.assertEqual(read(self.target), {"a": "good"})
+
+  def test_without_a_namespace_the_hub_learns_that_the_check_may_read_the_old_version(self):
+    self.publish({"a": "1"})
+    run = Running(self, self.node, "sync", self.target, PREFIX, "--once", "--check=ls /",
+                  prefix=("unshare", "--map-user=1"))
+    self.assertEqual(run.process.wait(SECONDS_MAX), OK)
+    for said in (run.read("error"), self.expect(OK, self.node, "rollout", PREFIX).text):
+      self.assertRegex(said, r"no\s+mount\s+namespace")
 
   def test_a_placeholder_that_a_crash_has_left_sets_no_mode(self):
     self.publish({"a": "1"})

@@ -49,7 +49,7 @@ type AdminServiceClient interface {
 	// Asks the active node of this node's Redis group to hand over. Returns at once; Status shows who
 	// is active. FAILED_PRECONDITION if the node has no group, or no standby can take over.
 	FailOver(ctx context.Context, in *FailOverRequest, opts ...grpc.CallOption) (*FailOverResponse, error)
-	// `slipctl sync` says which version runs in its folder, at each change and every ten seconds. It
+	// `slipctl sync` says which version runs in its folder, at each change and every five seconds. It
 	// needs the right to read the prefix.
 	ReportFolder(ctx context.Context, in *FolderReport, opts ...grpc.CallOption) (*ReportFolderResponse, error)
 	// Lists the hosts that have reported at any member or edge, and holds them against the manifests.
@@ -257,7 +257,7 @@ type AdminServiceServer interface {
 	// Asks the active node of this node's Redis group to hand over. Returns at once; Status shows who
 	// is active. FAILED_PRECONDITION if the node has no group, or no standby can take over.
 	FailOver(context.Context, *FailOverRequest) (*FailOverResponse, error)
-	// `slipctl sync` says which version runs in its folder, at each change and every ten seconds. It
+	// `slipctl sync` says which version runs in its folder, at each change and every five seconds. It
 	// needs the right to read the prefix.
 	ReportFolder(context.Context, *FolderReport) (*ReportFolderResponse, error)
 	// Lists the hosts that have reported at any member or edge, and holds them against the manifests.

@@ -365,44 +365,50 @@ class FetchSnapshotResponse(_message.Message):
     def __init__(self, plan: _Optional[_Union[SnapshotPlan, _Mapping]] = ..., chunk: _Optional[_Union[FetchSnapshotResponse.Chunk, _Mapping]] = ...) -> None: ...
 
 class FolderHost(_message.Message):
-    __slots__ = ["awaited", "name", "program_version", "report", "state"]
+    __slots__ = ["awaited", "key", "name", "program_version", "report", "state"]
     AWAITED_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PROGRAM_VERSION_FIELD_NUMBER: _ClassVar[int]
     REPORT_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     awaited: bool
+    key: bytes
     name: str
     program_version: str
     report: FolderReport
     state: HostState
-    def __init__(self, name: _Optional[str] = ..., report: _Optional[_Union[FolderReport, _Mapping]] = ..., state: _Optional[_Union[HostState, str]] = ..., awaited: bool = ..., program_version: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., report: _Optional[_Union[FolderReport, _Mapping]] = ..., state: _Optional[_Union[HostState, str]] = ..., awaited: bool = ..., program_version: _Optional[str] = ..., key: _Optional[bytes] = ...) -> None: ...
 
 class FolderReport(_message.Message):
-    __slots__ = ["directory", "error", "host", "is_last", "number", "output", "prefix", "refused_number", "refused_version", "version", "warning"]
+    __slots__ = ["directory", "error", "host", "is_first", "is_last", "number", "output", "prefix", "refused_number", "refused_version", "run", "version", "warning"]
     DIRECTORY_FIELD_NUMBER: _ClassVar[int]
     ERROR_FIELD_NUMBER: _ClassVar[int]
     HOST_FIELD_NUMBER: _ClassVar[int]
+    IS_FIRST_FIELD_NUMBER: _ClassVar[int]
     IS_LAST_FIELD_NUMBER: _ClassVar[int]
     NUMBER_FIELD_NUMBER: _ClassVar[int]
     OUTPUT_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     REFUSED_NUMBER_FIELD_NUMBER: _ClassVar[int]
     REFUSED_VERSION_FIELD_NUMBER: _ClassVar[int]
+    RUN_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     WARNING_FIELD_NUMBER: _ClassVar[int]
     directory: str
     error: str
     host: str
+    is_first: bool
     is_last: bool
     number: int
     output: str
     prefix: bytes
     refused_number: int
     refused_version: str
+    run: int
     version: str
     warning: str
-    def __init__(self, prefix: _Optional[bytes] = ..., host: _Optional[str] = ..., directory: _Optional[str] = ..., number: _Optional[int] = ..., version: _Optional[str] = ..., refused_number: _Optional[int] = ..., refused_version: _Optional[str] = ..., error: _Optional[str] = ..., output: _Optional[str] = ..., warning: _Optional[str] = ..., is_last: bool = ...) -> None: ...
+    def __init__(self, prefix: _Optional[bytes] = ..., host: _Optional[str] = ..., directory: _Optional[str] = ..., number: _Optional[int] = ..., version: _Optional[str] = ..., refused_number: _Optional[int] = ..., refused_version: _Optional[str] = ..., error: _Optional[str] = ..., output: _Optional[str] = ..., warning: _Optional[str] = ..., is_last: bool = ..., run: _Optional[int] = ..., is_first: bool = ...) -> None: ...
 
 class KeyCopy(_message.Message):
     __slots__ = ["deleted", "endpoint", "error", "expires_at_ms", "name", "version", "votes", "writer"]

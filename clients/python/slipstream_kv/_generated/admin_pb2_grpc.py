@@ -196,7 +196,7 @@ class AdminServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def ReportFolder(self, request, context):
-        """`slipctl sync` says which version runs in its folder, at each change and every ten seconds. It
+        """`slipctl sync` says which version runs in its folder, at each change and every five seconds. It
         needs the right to read the prefix.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
