@@ -3,7 +3,7 @@
 //
 // BUILD.bazel passes each function to the linker's --wrap: calls from our code land here, and
 // `__real_` is the function in the library. A function that is missing (ReaderLockWhen,
-// ReleasableMutexLock::Release, Notification::HasBeenNotified) shows as a false report, never as a
+// Notification::HasBeenNotified) shows as a false report, never as a
 // missed race.
 
 #include <sanitizer/tsan_interface.h>
@@ -96,6 +96,13 @@ SLIP_WRAP(bool, TryLock, "_ZN4absl7debian35Mutex7TryLockEv", Mutex* self) {
 SLIP_WRAP(void, Unlock, "_ZN4absl7debian35Mutex6UnlockEv", Mutex* self) {
   Unlocking unlocking(self);
   RealUnlock(self);
+}
+
+// The lock's only member is its mutex.
+SLIP_WRAP(void, Release, "_ZN4absl7debian319ReleasableMutexLock7ReleaseEv", Mutex** self) {
+  static_assert(sizeof(absl::ReleasableMutexLock) == sizeof(Mutex*));
+  Unlocking unlocking(*self);
+  RealRelease(self);
 }
 
 SLIP_WRAP(void, ReaderLock, "_ZN4absl7debian35Mutex10ReaderLockEv", Mutex* self) {
