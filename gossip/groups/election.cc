@@ -8,7 +8,11 @@
 namespace slipstream::gossip {
 
 Election::Election(GroupStanding self, const Ledger* ledger, absl::Duration now)
-    : ledger_(*ledger), own_(std::move(self)), advanced_at_(now), quiet_since_(now) {}
+    : ledger_(*ledger),
+      own_(std::move(self)),
+      started_at_(now),
+      advanced_at_(now),
+      quiet_since_(now) {}
 
 void Election::Advance(const Outlook& outlook, absl::Duration now) {
   const bool has_stood_still = HasStoodStill(now);
@@ -81,7 +85,9 @@ bool Election::FollowHandover(const Outlook& outlook) {
       outlook.mates, [](const GroupStanding& mate) { return mate.is_fresh() && mate.is_active(); });
   if (sees_active || HasCome(names_until_)) own_.successor = 0;
   sees_handover_ = own_.successor != 0;
-  awaits_takeover_ = !sees_active && own_.ability != Ability::kNone;
+  // A node that starts is unable until it has reached a peer, which mostly takes but a moment.
+  const bool is_starting = !is_leaving_ && advanced_at_ - started_at_ < own_.down_after / 3;
+  awaits_takeover_ = !sees_active && (own_.ability != Ability::kNone || is_starting);
   const GroupStanding::Promise given = std::exchange(own_.promise, {});
   for (const GroupStanding& mate : outlook.mates) {
     if (!mate.is_fresh()) continue;

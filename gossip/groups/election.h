@@ -118,6 +118,7 @@ class Election {
 
   const Ledger& ledger_;
   GroupStanding own_;
+  absl::Duration started_at_;
   absl::Duration advanced_at_;
   absl::Duration next_deadline_ = absl::InfiniteDuration();
   Token wanted_;
