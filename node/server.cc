@@ -107,6 +107,10 @@ ConnectionAcceptor::Take AddHandOver(grpc::ServerBuilder& builder,
       };
 }
 
+FleetOptions FleetOptionsOf(const ServerOptions& options) {
+  return {.hosts = {.is_of_one_machine = !options.edge.hub.empty()}};
+}
+
 absl::StatusOr<ListenSockets> OpenPort(const Endpoint& listen) {
   SLIP_ASSIGN_OR_RETURN(const std::vector<SocketAddress> addresses, Resolve(listen));
   return ListenSockets::Open(listen, addresses);
@@ -209,8 +213,7 @@ absl::Status Server::Open(storage::FileSystem* fs) {
               .write_level = options_.write_level,
               .mirrored = mirrored_,
               .gaps = options_.edge.prefixes.empty() ? nullptr : &gaps_};
-  fleet_ = std::make_unique<Fleet>(
-      &service_, FleetOptions{.hosts = {.is_of_one_machine = !options_.edge.hub.empty()}});
+  fleet_ = std::make_unique<Fleet>(&service_, FleetOptionsOf(options_));
   serving_ = {.service = &service_,
               .replica = replica_.get(),
               .commits = commits_.get(),

@@ -150,8 +150,7 @@ class Server {
 
   // The address it listens on, with the port that was chosen.
   const Endpoint& endpoint() const { return endpoint_; }
-  // That in words, or "unix:PATH" if it has no port.
-  std::string address() const;
+  std::string address() const;  // That in words, or "unix:PATH" if it has no port.
   Replica& replica() { return *replica_; }
   // As PeerClient::SetLink.
   void SetLink(absl::string_view endpoint, Link link);

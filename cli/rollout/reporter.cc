@@ -1,5 +1,6 @@
 #include "cli/rollout/reporter.h"
 
+#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,7 +13,9 @@
 #include "absl/random/random.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "base/check.h"
 #include "cli/client/outcome.h"
+#include "cli/lock/boot_clock.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/text.h"
 
@@ -39,7 +42,8 @@ std::string AsReportText(absl::string_view bytes, size_t bytes_max = kReportText
 
 Reporter::Reporter(const std::string& prefix, const std::string& directory, const Session* session,
                    Say say)
-    : session_(*session), say_(std::move(say)) {
+    : session_(*session), say_(std::move(say)), bell_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+  SLIP_CHECK(bell_ >= 0);
   std::array<char, HOST_NAME_MAX + 1> host = {};
   ::gethostname(host.data(), HOST_NAME_MAX);
   report_.set_run(absl::Uniform<uint64_t>(absl::BitGen()));
@@ -52,28 +56,27 @@ Reporter::~Reporter() {
   {
     absl::MutexLock lock(&mutex_);
     ends_ = true;
+    ::eventfd_write(bell_, 1);
   }
   if (thread_.joinable()) thread_.join();
+  ::close(bell_);
 }
 
 void Reporter::Start() { thread_ = std::thread(&Reporter::Run, this); }
 
 void Reporter::Run() {
   std::unique_ptr<Client> client;
-  std::string sent;
   bool is_first = true;
-  const auto has_news = [&]() ABSL_SHARED_LOCKS_REQUIRED(mutex_) {
-    return ends_ || report_.SerializeAsString() != sent;
-  };
   for (absl::Duration pause;;) {
+    AwaitReadable({bell_}, BootNow() + pause);
+    eventfd_t count = 0;
+    ::eventfd_read(bell_, &count);
     v1::FolderReport report;
     {
       absl::MutexLock lock(&mutex_);
-      mutex_.AwaitWithTimeout(absl::Condition(&has_news), pause);
       if (ends_) return;
       report = report_;
     }
-    sent = report.SerializeAsString();
     report.set_is_first(is_first);
     absl::Status status;
     if (client == nullptr) {
@@ -109,12 +112,14 @@ void Reporter::Tell(const absl::Status& status) {
 void Reporter::NoteSwap() {
   absl::MutexLock lock(&mutex_);
   report_.clear_version();
+  ::eventfd_write(bell_, 1);
 }
 
 void Reporter::NoteRunning(const VersionName& version) {
   absl::MutexLock lock(&mutex_);
   report_.set_number(version.number);
   report_.set_version(version.id);
+  ::eventfd_write(bell_, 1);
 }
 
 void Reporter::NoteRefusal(const VersionName& version, const absl::Status& why,
@@ -124,6 +129,7 @@ void Reporter::NoteRefusal(const VersionName& version, const absl::Status& why,
   report_.set_refused_version(version.id);
   report_.set_error(AsReportText(why.message()));
   report_.set_output(AsReportText(output, kCheckOutputBytesMax));
+  ::eventfd_write(bell_, 1);
 }
 
 void Reporter::ClearRefusal() {
@@ -132,11 +138,13 @@ void Reporter::ClearRefusal() {
   report_.clear_refused_version();
   report_.clear_error();
   report_.clear_output();
+  ::eventfd_write(bell_, 1);
 }
 
 void Reporter::NoteWarning(absl::string_view warning) {
   absl::MutexLock lock(&mutex_);
   report_.set_warning(AsReportText(warning));
+  ::eventfd_write(bell_, 1);
 }
 
 }  // namespace slipstream::cli

@@ -54,6 +54,7 @@ class Reporter {
 
   const Session& session_;
   const Say say_;
+  const int bell_;  // An eventfd, which counts the changes.
   absl::Mutex mutex_;
   v1::FolderReport report_ ABSL_GUARDED_BY(mutex_);
   bool ends_ ABSL_GUARDED_BY(mutex_) = false;

@@ -99,7 +99,8 @@ class LinksTest(TestCase):
 
     link.unlink()
     (self.source / "conf.d/deep").rmdir()
-    self.assertRegex(self.apply("--dry-run").text, "delete +conf.d/deep/\ndelete link +enabled/site")
+    self.assertRegex(self.apply("--dry-run").text,
+                     "delete +conf.d/deep/\ndelete link +enabled/site")
     self.apply("--yes")
     self.assertEqual(self.sync_once().error, "")
     self.assertEqual(entries(self.target), entries(self.source))
@@ -186,7 +187,8 @@ class HostTest(TestCase):
     self.assertEqual(read(self.target), {"b": "1"})
 
     state = self.target.with_name(".app.slipctl") / "state"  # As 0.5.0 has written it.
-    state.write_text(json.dumps({name: value for name, value in json.loads(state.read_text()).items()
+    members = json.loads(state.read_text()).items()
+    state.write_text(json.dumps({name: value for name, value in members
                                  if name not in ("prefix", "paths", "earlier_paths")}))
     self.assertEqual(self.sync_once().error, "")
     self.expect(ERROR, self.node, *other)

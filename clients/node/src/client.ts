@@ -1,9 +1,8 @@
 // The calls of the library: docs/clients.md.
 
-import { UNIX_SOCKET } from "./connection";
 import { type Pairs, windowsOf } from "./bulk";
 import { type Attempt, Call, type Kind } from "./call";
-import { type Connection, Failure, type Limit } from "./connection";
+import { type Connection, Failure, type Limit, UNIX_SOCKET } from "./connection";
 import { hasReason, instead } from "./errors";
 import { Failover } from "./failover";
 import { ListDetail } from "./generated/slipstream/v1/ListDetail";
@@ -85,7 +84,10 @@ export class Client {
     const { tlsDir, level, timeoutMs = TIMEOUT_MS, sessionToken = true } = options;
     const list = typeof endpoints === "string" ? endpoints.split(",") : endpoints;
     const unique = [...new Set(list.map((endpoint) => endpoint.trim()))];
-    if (unique.length === 0 || !unique.every((endpoint) => ENDPOINT.test(endpoint) || UNIX_SOCKET.test(endpoint))) {
+    if (
+      unique.length === 0 ||
+      !unique.every((endpoint) => ENDPOINT.test(endpoint) || UNIX_SOCKET.test(endpoint))
+    ) {
       throw new TypeError(`endpoints are HOST:PORT, not ${JSON.stringify(endpoints)}`);
     }
     wire.toLevel(level);

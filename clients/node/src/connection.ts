@@ -118,12 +118,17 @@ export class Connection {
   ) {
     const host = endpoint.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
     const isSocket = UNIX_SOCKET.test(endpoint);
-    const credentials = tls && !isSocket ? tls.credentials(host) : grpc.credentials.createInsecure();
+    const credentials =
+      tls && !isSocket ? tls.credentials(host) : grpc.credentials.createInsecure();
     // gRPC would send an address as the server's name, which TLS forbids. The credentials check
     // the certificate against the address all the same.
     const name = tls && isIP(host) ? { "grpc.ssl_target_name_override": "slipstream" } : {};
     const options = { ...CHANNEL_OPTIONS, ...name, ...(shuffles && SHUFFLED) };
-    this.#channel = new grpc.Client(isSocket ? endpoint : `dns:///${endpoint}`, credentials, options);
+    this.#channel = new grpc.Client(
+      isSocket ? endpoint : `dns:///${endpoint}`,
+      credentials,
+      options,
+    );
     this.#keepalive = new Keepalive(this.#channel);
   }
 
