@@ -461,8 +461,10 @@ absl::StatusOr<v1::ListEdgesResponse> Client::ListEdges(const v1::ListEdgesReque
 }
 
 absl::Status Client::ReportFolder(const v1::FolderReport& report) {
+  v1::ReportFolderRequest request;
+  *request.mutable_report() = report;
   return connection_
-      ->AskAdmin(&v1::AdminService::Stub::ReportFolder, report, absl::InfiniteDuration())
+      ->AskAdmin(&v1::AdminService::Stub::ReportFolder, request, absl::InfiniteDuration())
       .status();
 }
 

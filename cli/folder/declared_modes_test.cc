@@ -28,8 +28,10 @@ Folder Checkout(const std::string& lines, FileMode umask = 0022) {
   return folder;
 }
 
-const FileModes kDeclared = {{"./", 0755},   {"a.conf", 0644},      {"run", 0755},
-                             {"tls/", 0750}, {"tls/a b.key", 0400}, {"tls/site.key", 0600}};
+FileModes Declared() {
+  return {{"./", 0755},   {"a.conf", 0644},      {"run", 0755},
+          {"tls/", 0750}, {"tls/a b.key", 0400}, {"tls/site.key", 0600}};
+}
 
 std::string ErrorOf(const Folder& checkout) {
   return std::string(SettleModes(checkout).status().message());
@@ -39,7 +41,7 @@ TEST(DeclaredModesTest, NoUmaskHasASay) {
   for (const FileMode umask : {0000, 0002, 0022, 0027, 0077}) {
     const absl::StatusOr<Source> source = SettleModes(Checkout(kLines, umask));
     ASSERT_OK(source.status());
-    EXPECT_EQ(source->folder.modes, kDeclared) << umask;
+    EXPECT_EQ(source->folder.modes, Declared()) << umask;
     EXPECT_THAT(source->notes, IsEmpty());
     EXPECT_EQ(source->maybe_private.size(), umask > 0022 ? 2 : 0) << umask;
   }
@@ -52,7 +54,7 @@ TEST(DeclaredModesTest, ReadsTheFileAsEditorsSaveIt) {
        {absl::StrReplaceAll(kLines, {{"\n", "\r\n"}}), absl::StrReplaceAll(kLines, {{"\n", "\r"}}),
         absl::StrReplaceAll(kLines, {{" 6", "\t\t6"}, {"\n", " \n  "}}),
         absl::StrReplaceAll(kLines, {{"# Keys\n\n", "\xef\xbb\xbf"}}), wide}) {
-    EXPECT_EQ(SettleModes(Checkout(text)).value_or(Source()).folder.modes, kDeclared) << text;
+    EXPECT_EQ(SettleModes(Checkout(text)).value_or(Source()).folder.modes, Declared()) << text;
   }
 }
 

@@ -166,11 +166,11 @@ class AdminService final : public v1::AdminService::CallbackService {
   }
 
   grpc::ServerUnaryReactor* ReportFolder(grpc::CallbackServerContext* context,
-                                         const v1::FolderReport* request,
+                                         const v1::ReportFolderRequest* request,
                                          v1::ReportFolderResponse*) override {
     return StartSlowCall(
         *serving_.background, context, Method::kReportFolder, request->SpaceUsedLong(),
-        [=, this](UnaryCall* call) { AnswerReportFolder(serving_, *request, call); });
+        [=, this](UnaryCall* call) { AnswerReportFolder(serving_, request->report(), call); });
   }
 
   grpc::ServerUnaryReactor* ListRollouts(grpc::CallbackServerContext* context,

@@ -148,10 +148,11 @@ class ClusterTest(TestCase):
 
   def test_only_a_writer_sees_the_output_of_a_check(self):
     for prefix, output in ((b"config/", ""), (b"shop/7/", "secret")):
-      self.assertTrue(self.is_allowed("ReportFolder", {"prefix": prefix, "output": "secret"}))
+      report = {"prefix": prefix, "output": "secret"}
+      self.assertTrue(self.is_allowed("ReportFolder", {"report": report}))
       listed = self.stubs["ListRollouts"](admin.ListRolloutsRequest(prefix=prefix), SECONDS_MAX)
       self.assertEqual([host.report.output for host in listed.rollouts[0].hosts], [output])
-    self.assertFalse(self.is_allowed("ReportFolder", {"prefix": b"shop/"}))
+    self.assertFalse(self.is_allowed("ReportFolder", {"report": {"prefix": b"shop/"}}))
     self.assertFalse(self.is_allowed("ListRollouts", {"prefix": b"shop/"}))
 
   def test_the_short_routes_of_http_keep_the_grants(self):

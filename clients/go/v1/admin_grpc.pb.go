@@ -51,7 +51,7 @@ type AdminServiceClient interface {
 	FailOver(ctx context.Context, in *FailOverRequest, opts ...grpc.CallOption) (*FailOverResponse, error)
 	// `slipctl sync` says which version runs in its folder, at each change and every five seconds. It
 	// needs the right to read the prefix.
-	ReportFolder(ctx context.Context, in *FolderReport, opts ...grpc.CallOption) (*ReportFolderResponse, error)
+	ReportFolder(ctx context.Context, in *ReportFolderRequest, opts ...grpc.CallOption) (*ReportFolderResponse, error)
 	// Lists the hosts that have reported at any member or edge, and holds them against the manifests.
 	ListRollouts(ctx context.Context, in *ListRolloutsRequest, opts ...grpc.CallOption) (*ListRolloutsResponse, error)
 }
@@ -203,7 +203,7 @@ func (c *adminServiceClient) FailOver(ctx context.Context, in *FailOverRequest, 
 	return out, nil
 }
 
-func (c *adminServiceClient) ReportFolder(ctx context.Context, in *FolderReport, opts ...grpc.CallOption) (*ReportFolderResponse, error) {
+func (c *adminServiceClient) ReportFolder(ctx context.Context, in *ReportFolderRequest, opts ...grpc.CallOption) (*ReportFolderResponse, error) {
 	out := new(ReportFolderResponse)
 	err := c.cc.Invoke(ctx, "/slipstream.v1.AdminService/ReportFolder", in, out, opts...)
 	if err != nil {
@@ -259,7 +259,7 @@ type AdminServiceServer interface {
 	FailOver(context.Context, *FailOverRequest) (*FailOverResponse, error)
 	// `slipctl sync` says which version runs in its folder, at each change and every five seconds. It
 	// needs the right to read the prefix.
-	ReportFolder(context.Context, *FolderReport) (*ReportFolderResponse, error)
+	ReportFolder(context.Context, *ReportFolderRequest) (*ReportFolderResponse, error)
 	// Lists the hosts that have reported at any member or edge, and holds them against the manifests.
 	ListRollouts(context.Context, *ListRolloutsRequest) (*ListRolloutsResponse, error)
 	mustEmbedUnimplementedAdminServiceServer()
@@ -308,7 +308,7 @@ func (UnimplementedAdminServiceServer) ListEdges(context.Context, *ListEdgesRequ
 func (UnimplementedAdminServiceServer) FailOver(context.Context, *FailOverRequest) (*FailOverResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method FailOver not implemented")
 }
-func (UnimplementedAdminServiceServer) ReportFolder(context.Context, *FolderReport) (*ReportFolderResponse, error) {
+func (UnimplementedAdminServiceServer) ReportFolder(context.Context, *ReportFolderRequest) (*ReportFolderResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ReportFolder not implemented")
 }
 func (UnimplementedAdminServiceServer) ListRollouts(context.Context, *ListRolloutsRequest) (*ListRolloutsResponse, error) {
@@ -570,7 +570,7 @@ func _AdminService_FailOver_Handler(srv interface{}, ctx context.Context, dec fu
 }
 
 func _AdminService_ReportFolder_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(FolderReport)
+	in := new(ReportFolderRequest)
 	if err := dec(in); err != nil {
 		return nil, err
 	}
@@ -582,7 +582,7 @@ func _AdminService_ReportFolder_Handler(srv interface{}, ctx context.Context, de
 		FullMethod: "/slipstream.v1.AdminService/ReportFolder",
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(AdminServiceServer).ReportFolder(ctx, req.(*FolderReport))
+		return srv.(AdminServiceServer).ReportFolder(ctx, req.(*ReportFolderRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }

@@ -735,6 +735,12 @@ class ReplicationStatus(_message.Message):
     write_level: _kv_pb2.Level
     def __init__(self, write_level: _Optional[_Union[_kv_pb2.Level, str]] = ..., vote_problem: _Optional[str] = ..., quorum_problem: _Optional[str] = ..., marks_problem: _Optional[str] = ..., catching_up: bool = ..., fault_count: _Optional[int] = ..., faults: _Optional[_Iterable[_Union[Fault, _Mapping]]] = ..., watcher_count: _Optional[int] = ...) -> None: ...
 
+class ReportFolderRequest(_message.Message):
+    __slots__ = ["report"]
+    REPORT_FIELD_NUMBER: _ClassVar[int]
+    report: FolderReport
+    def __init__(self, report: _Optional[_Union[FolderReport, _Mapping]] = ...) -> None: ...
+
 class ReportFolderResponse(_message.Message):
     __slots__ = []
     def __init__(self) -> None: ...

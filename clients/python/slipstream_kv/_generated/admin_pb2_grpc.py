@@ -83,7 +83,7 @@ class AdminServiceStub(object):
                 )
         self.ReportFolder = channel.unary_unary(
                 '/slipstream.v1.AdminService/ReportFolder',
-                request_serializer=slipstream_dot_v1_dot_admin__pb2.FolderReport.SerializeToString,
+                request_serializer=slipstream_dot_v1_dot_admin__pb2.ReportFolderRequest.SerializeToString,
                 response_deserializer=slipstream_dot_v1_dot_admin__pb2.ReportFolderResponse.FromString,
                 )
         self.ListRollouts = channel.unary_unary(
@@ -280,7 +280,7 @@ def add_AdminServiceServicer_to_server(servicer, server):
             ),
             'ReportFolder': grpc.unary_unary_rpc_method_handler(
                     servicer.ReportFolder,
-                    request_deserializer=slipstream_dot_v1_dot_admin__pb2.FolderReport.FromString,
+                    request_deserializer=slipstream_dot_v1_dot_admin__pb2.ReportFolderRequest.FromString,
                     response_serializer=slipstream_dot_v1_dot_admin__pb2.ReportFolderResponse.SerializeToString,
             ),
             'ListRollouts': grpc.unary_unary_rpc_method_handler(
@@ -533,7 +533,7 @@ class AdminService(object):
             timeout=None,
             metadata=None):
         return grpc.experimental.unary_unary(request, target, '/slipstream.v1.AdminService/ReportFolder',
-            slipstream_dot_v1_dot_admin__pb2.FolderReport.SerializeToString,
+            slipstream_dot_v1_dot_admin__pb2.ReportFolderRequest.SerializeToString,
             slipstream_dot_v1_dot_admin__pb2.ReportFolderResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
