@@ -36,6 +36,8 @@ class PlainProcessorTest(harness.TestCase):
     node.start()
     slipctl("put", "greeting", value)
     self.assertEqual(node.stop(), 0)
+    # Without SSE 4.2, the archive's slipctl computes the checksums from tables.
+    slipctl("inspect", node.directory)
     node.start()
     self.assertEqual(slipctl("get", "greeting"), value + "\n")
     # The real processor checks the hashes that the emulated one has made.
