@@ -8,6 +8,8 @@
 #   slipstream-*.tar.gz   both; if made on Debian 12, for any Linux with glibc 2.34 or later
 #   libslipstream-dev*    the engine as a static library, in both forms: docs/library.md
 #   slipstream?kv-*       the client libraries, by package_clients.sh: docs/clients.md
+#
+# The first three have the manual and the changelog in share/doc.
 set -euo pipefail
 shopt -s inherit_errexit
 
@@ -135,6 +137,28 @@ put_notices() {
   done
 }
 
+# Prints the files of the source tree that the users' pages link to, each with a NUL behind it.
+linked_files() {
+  local page target
+  for page in README.md docs/*.md docs/guides/*.md; do
+    while read -r target; do
+      target=$(dirname "$page")/$target
+      [[ ! -f $target ]] || realpath --zero --no-symlinks --relative-to=. "$target"
+    done < <(grep --only-matching --perl-regexp '\]\(\K[^)#:]+(?=[)#])' "$page")
+  done
+}
+
+# Puts the manual and the changelog among the documents in $1. The files lie as in the source tree,
+# so that the links between them work.
+put_manual() {
+  mkdir -p "$1"
+  {
+    source_files README.md CHANGELOG.md docs examples deploy/{container,kubernetes} ':!*.bazel'
+    linked_files
+  } | sort --zero-terminated --unique |
+    xargs --null cp --parents --no-preserve=mode --target-directory="$1"
+}
+
 # Prints the configuration of the service: the defaults, but for the place of the data.
 configuration() {
   "${run[@]}" "$built/node/slipstreamd" config print-default |
@@ -149,6 +173,7 @@ put_daemon() {
   put_units "$1" /usr slipstream.service
   put_monitoring "$1/usr"
   put_api "$1/usr"
+  put_manual "$1/usr/share/doc/slipstream"
   put_notices "$1/usr/share/doc/slipstream" "${compiled_in[@]}"
 }
 
@@ -171,6 +196,7 @@ put_client() {
   put_program "$1/usr" cli/slipctl 1
   put_completions "$1/usr" vendor-completions
   put_units "$1" /usr slipstream-backup.{service,timer} slipstream-sync@.service
+  put_manual "$1/usr/share/doc/slipctl"
   put_notices "$1/usr/share/doc/slipctl" "${compiled_in[@]}"
 }
 
@@ -180,7 +206,7 @@ put_portable() {
   local documents=$1/share/doc/slipstream packages license
   put_program "$1" node/slipstreamd_portable 8
   put_program "$1" cli/slipctl_portable 1
-  # Debian has no static form of ISA-L.
+  # Debian has no static form of ISA-L. Only the daemon needs it: slipctl may be copied alone.
   put "$1/lib/slipstream/libisal.so.2" <"$root/usr/lib/$triplet/libisal.so.2"
   put_completions "$1" site-functions
   put_monitoring "$1"
@@ -202,6 +228,7 @@ put_portable() {
       put "$documents/common-licenses/${license##*/}" <"$license"
     fi
   done
+  put_manual "$documents"
 }
 
 # Prints the packages with the shared libraries that the programs $@ need.

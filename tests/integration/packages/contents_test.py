@@ -13,6 +13,16 @@ from shipped import (PACKAGES, assert_needs_little, new_directory, run, unpacked
                      unpacked_debs)
 
 
+def local_links(folder):
+  """Yields the page and the target of each link to a file in the users' pages below `folder`."""
+  for pattern in ("README.md", "docs/*.md", "docs/guides/*.md"):
+    for page in folder.glob(pattern):
+      for link in page.read_text(encoding="utf-8").split("](")[1:]:
+        target = link.partition(")")[0].partition("#")[0]
+        if target and ":" not in target:
+          yield page, target
+
+
 class DebianTest(unittest.TestCase):
 
   def test_lintian_finds_nothing(self):
@@ -34,15 +44,55 @@ class DebianTest(unittest.TestCase):
         unpacked_debs() / "lib/systemd/system/slipstream-backup.service")
 
 
+class ManualTest(unittest.TestCase):
+
+  def setUp(self):
+    self.folders = (unpacked_debs() / "usr/share/doc/slipstream",
+                    unpacked_debs() / "usr/share/doc/slipctl",
+                    unpacked_archive() / "share/doc/slipstream")
+
+  def test_each_package_has_all_pages_and_the_changelog(self):
+    for folder in self.folders:
+      for name in ("README.md", "CHANGELOG.md", "docs"):
+        run("diff", "--recursive", name, folder / name)
+
+  def test_the_links_of_the_users_pages_lead_to_files_of_the_package(self):
+    for folder in self.folders:
+      links = list(local_links(folder))
+      self.assertTrue(links)
+      self.assertEqual([(str(page), target) for page, target in links
+                        if not (page.parent / target).exists()], [])
+
+  def test_the_manual_pages_say_where_it_is(self):
+    for name, page in (("slipctl", "man1/slipctl.1.gz"), ("slipstream", "man8/slipstreamd.8.gz")):
+      self.assertIn(f"/usr/share/doc/{name}/README.md",
+                    run("zcat", unpacked_debs() / "usr/share/man" / page))
+
+
 class ArchiveTest(harness.TestCase):
 
   def test_needs_no_more_than_glibc_2_34_and_the_runtime_of_gcc_11(self):
     assert_needs_little(self, unpacked_archive())
 
-  def test_finds_its_library_wherever_it_is_unpacked(self):
-    for name in ("slipstreamd", "slipctl"):
-      self.assertIn(f"libisal.so.2 => {unpacked_archive()}/",
-                    run("ldd", unpacked_archive() / "bin" / name))
+  def test_the_daemon_finds_its_library_wherever_it_is_unpacked(self):
+    self.assertIn(f"libisal.so.2 => {unpacked_archive()}/",
+                  run("ldd", unpacked_archive() / "bin/slipstreamd"))
+
+  def test_slipctl_runs_when_it_is_copied_alone(self):
+    slipctl = new_directory() / "slipctl"
+    run("cp", unpacked_archive() / "bin/slipctl", slipctl)
+    # This machine has ISA-L among its own libraries, so a run alone would not show the need.
+    for line in run("ldd", slipctl).splitlines():
+      self.assertRegex(line, r"^\s(linux-vdso|libc|libm|libgcc_s|\S*/ld-linux\S*)\.so")
+
+    # Its checksums are those of the daemon's ISA-L, for records of each length modulo 8.
+    endpoint = f"--endpoint={self.start_node().endpoint}"
+    for length in (*range(16), 100_000):
+      run(slipctl, "put", f"key/{length}", os.urandom(length).hex()[:length], endpoint,
+          "--timeout=1m")
+    snapshot = run(slipctl, "snapshot", "fetch", new_directory(), "-o", "raw", endpoint).strip()
+    run(slipctl, "snapshot", "verify", snapshot)
+    self.assertEqual(run(slipctl, "count", f"--snapshot={snapshot}"), "17\n")
 
   def test_has_the_licenses_of_what_is_inside(self):
     documents = unpacked_archive() / "share/doc/slipstream"
