@@ -24,17 +24,17 @@ namespace {
 constexpr absl::string_view kHelp = R"(slipstreamd config print-default
     Prints a configuration file with all options and their defaults.
 slipstreamd config check [--config=FILE] [FLAGS]
-    Reads flags, environment, file and Redis users as a start would, and says in one line each what
-    is wrong; else prints what is in force, and where it comes from.
+    Validates the flags, environment, file and Redis users as at startup. Prints one line per error,
+    or else each effective setting with its source.
 )";
 
 constexpr absl::string_view kOpening =
     R"(# The options of slipstreamd with their defaults: as it is, this file changes nothing.
-# To set an option, take away the # before its key.
+# To set an option, uncomment its line.
 #
-# A flag (--data-dir=DIR) counts before a variable (SLIPSTREAM_DATA_DIR=DIR), and that before this
+# Flags (--data-dir=DIR) override variables (SLIPSTREAM_DATA_DIR=DIR), which override this
 # file. Sizes are written 64MiB, 1GB or 65536; durations 500ms, 10s, 5m, 24h or 1d.
-# `slipstreamd config check --config=FILE` says what is wrong, or what is in force.
+# `slipstreamd config check --config=FILE` validates it and prints the effective settings.
 )";
 
 // Origins stand in a column, unless a value is longer than this.

@@ -169,8 +169,9 @@ absl::StatusOr<std::vector<Setting>> ParseConfigFile(const std::string& text,
       setting.value = *std::move(value);
       setting.has_several_values = node.is_array() && node.as_array()->size() > 1;
     } else {
-      faults[setting.line] = node.is_table() ? "there are no sections, all keys stand by themselves"
-                                             : "must be text, a number, true, false or a list";
+      faults[setting.line] = node.is_table()
+                                 ? "sections are not supported; all keys are at the top level"
+                                 : "must be text, a number, true, false or a list";
     }
     settings.push_back(std::move(setting));
   }

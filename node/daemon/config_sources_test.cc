@@ -95,7 +95,7 @@ TEST(ConfigFileTest, SaysWhatIsWrongWithALine) {
         << "it may be a secret";
   }
   ExpectFault("listen: 'a:1'\n", "a.toml:1: not understood (");
-  ExpectFault("[server]\nlisten = 'a:1'\n", "a.toml:1: server: there are no sections");
+  ExpectFault("[server]\nlisten = 'a:1'\n", "a.toml:1: server: sections are not supported");
   ExpectFault("a = 2020-01-01\nb = [[1]]\n",
               "a.toml:1: a: must be text, a number, true, false or a list\na.toml:2: b: must be");
   ExpectFault("b = 1\nb = 2\n", "a.toml:2: b: is in the file twice");
@@ -120,7 +120,7 @@ TEST(ConfigFileTest, RefusesWhatNestsTooDeeply) {
         << line.substr(0, 20);
   }
   ExpectFault(Repeated("a.", 16) + "a = 1", "nests more than 16");
-  ExpectFault(Repeated("a.", 15) + "a = 1", "there are no sections, all keys");
+  ExpectFault(Repeated("a.", 15) + "a = 1", "sections are not supported; all keys");
   ExpectFault("a = " + Repeated("[", 17) + Repeated("]", 17), "nests more than 16");
   ExpectFault("a = " + Repeated("[", 16) + Repeated("]", 16), "must be text");
 }

@@ -160,7 +160,7 @@ TEST(DaemonFlagsTest, LimitsAreOptions) {
   EXPECT_EQ(server.transactions.idle_timeout, absl::Seconds(5));
   EXPECT_EQ(server.listings.idle_timeout, absl::Minutes(1));
 
-  ExpectRefused("--calls-max=0", "--calls-max: \"0\" must be a whole number from 1 on");
+  ExpectRefused("--calls-max=0", "--calls-max: \"0\" must be a positive integer");
   ExpectRefused("--connections-max=many", "--connections-max: \"many\"");
   ExpectRefused("--connection-age-max=100ms", "1s to 20d");
   ExpectRefused("--metadata-bytes-max=1", "8KiB to 1MiB");
@@ -248,7 +248,8 @@ TEST(DaemonFlagsTest, PeersOrTheOperatorDecideAboutDamage) {
 TEST(DaemonFlagsTest, SaysWhatIsWrongInOneLine) {
   ExpectRefused("--listen=nowhere", "--listen: \"nowhere\": has no port");
   ExpectRefused("--admin-listen=9100", "--admin-listen: \"9100\": is a port without a host");
-  ExpectRefused("--admin-listen=127.0.0.1:7400", "is where --listen is; use another port");
+  ExpectRefused("--admin-listen=127.0.0.1:7400",
+                "is the same address as --listen; use another port");
   ExpectRefused("--data-dir=", "--data-dir");
   ExpectRefused("--peers=a:1,b", "--peers: peer 2, \"b\": has no port");
   ExpectRefused("--peers=a:1,,b:2", "--peers: peer 2, \"\"");
@@ -310,7 +311,7 @@ TEST(DaemonFlagsTest, ReadsHowANodeJoins) {
   ExpectRefused("--join=a:0", "port 0");
   ExpectRefused("--non-voter-absence-max=999ms", "--non-voter-absence-max");
   EXPECT_THAT(Parse({"--join=a:1", "--peers=b:1"}),
-              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("beside --peers")));
+              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("with --peers")));
 }
 
 TEST(DaemonFlagsTest, SuggestsTheFlagThatWasMeant) {

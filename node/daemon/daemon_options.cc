@@ -98,7 +98,7 @@ absl::StatusOr<absl::Duration> DurationOf(absl::string_view flag, absl::string_v
 absl::StatusOr<int> CountOf(absl::string_view flag, absl::string_view text) {
   int count = 0;
   if (absl::SimpleAtoi(text, &count) && count >= 1) return count;
-  return Invalid(flag, absl::StrCat("\"", text, "\" must be a whole number from 1 on"));
+  return Invalid(flag, absl::StrCat("\"", text, "\" must be a positive integer"));
 }
 
 absl::StatusOr<std::vector<std::string>> ParseMembers(absl::string_view flag,
@@ -122,8 +122,8 @@ absl::StatusOr<std::vector<std::string>> ParseMembers(absl::string_view flag,
       return Invalid(flag, absl::StrCat("peer ", index + 1, ", ", peer.status().message()));
     }
     if (peer->port == 0) {
-      return Invalid(flag,
-                     absl::StrCat("peer ", index + 1, ", \"", word, "\": port 0 is nobody's"));
+      return Invalid(flag, absl::StrCat("peer ", index + 1, ", \"", word,
+                                        "\": port 0 is not a valid peer port"));
     }
     const std::string name = ToString(*peer);
     if (std::find(peers.begin(), peers.end(), name) != peers.end()) {
@@ -293,7 +293,7 @@ absl::Status SetMembers(const FlagTexts& texts, const Endpoint& listen, ReplicaO
   if (!replica.peers.empty()) {
     return Invalid(
         "--join",
-        "cannot stand beside --peers: a node that joins learns the members from the cluster");
+        "cannot be combined with --peers: a node that joins learns the members from the cluster");
   }
   SLIP_ASSIGN_OR_RETURN(replica.join, ParseMembers("--join", texts.join, listen));
   return absl::OkStatus();
@@ -402,7 +402,7 @@ absl::Status SetEdge(const FlagTexts& texts, ServerOptions& server) {
       return Invalid(
           "--hub",
           absl::StrCat("\"", node,
-                       "\" is of this node's own cluster; an edge is no member of its hub"));
+                       "\" is in this node's own cluster; an edge cannot be a member of its hub"));
     }
   }
   return absl::OkStatus();
@@ -414,9 +414,9 @@ absl::Status SetRedisPlainListen(const FlagTexts& texts, redis::PortOptions& opt
   const absl::StatusOr<Endpoint> listen = ParseEndpoint(texts.redis_plain_listen);
   if (!listen.ok()) return Invalid(kFlag, listen.status().message());
   if (listen->port != 0 && *listen == options.listen)
-    return Invalid(kFlag, "is where --redis-listen is; use another port");
+    return Invalid(kFlag, "is the same address as --redis-listen; use another port");
   if (options.users_path.empty())
-    return Invalid(kFlag, "needs --redis-users, as its clients show no certificate");
+    return Invalid(kFlag, "needs --redis-users, as its clients present no certificate");
   options.plain_listen = *listen;
   return absl::OkStatus();
 }
@@ -464,7 +464,7 @@ absl::Status SetRedis(const FlagTexts& texts, ServerOptions& server) {
   const absl::StatusOr<Endpoint> listen = ParseEndpoint(texts.redis_listen);
   if (!listen.ok()) return Invalid("--redis-listen", listen.status().message());
   if (listen->port != 0 && *listen == server.listen)
-    return Invalid("--redis-listen", "is where --listen is; use another port");
+    return Invalid("--redis-listen", "is the same address as --listen; use another port");
   if (!server.replica.storage.key_index)
     return Invalid("--key-index", "must be on for a node with --redis-listen");
   SLIP_ASSIGN_OR_RETURN(
@@ -489,8 +489,9 @@ absl::Status SetAdminListen(const FlagTexts& texts, DaemonOptions& options) {
   absl::StatusOr<Endpoint> listen = ParseEndpoint(texts.admin_listen);
   if (!listen.ok()) return Invalid("--admin-listen", listen.status().message());
   if (listen->port != 0 && *listen == options.server.listen) {
-    return Invalid("--admin-listen", absl::StrCat("\"", texts.admin_listen,
-                                                  "\" is where --listen is; use another port"));
+    return Invalid("--admin-listen",
+                   absl::StrCat("\"", texts.admin_listen,
+                                "\" is the same address as --listen; use another port"));
   }
   options.admin_listen = *std::move(listen);
   return absl::OkStatus();
@@ -503,8 +504,8 @@ absl::Status CheckReach(absl::string_view flag, const Endpoint& listen, bool is_
   if (*reach == Reach::kLoopback || is_allowed) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
       flag, ": other machines can reach ", ToString(listen),
-      ", and nothing is encrypted or asks who they are; give the node a certificate (--tls-dir, "
-      "slipctl cert --help), listen on 127.0.0.1, or say --insecure-allow-remote"));
+      ", without encryption or authentication; give the node a certificate (--tls-dir, slipctl "
+      "cert --help), listen on 127.0.0.1, or say --insecure-allow-remote"));
 }
 
 }  // namespace
