@@ -61,7 +61,7 @@ bool IsAmong(absl::string_view action, absl::string_view actions) {
 
 absl::Status CheckName(absl::string_view what, const std::string& name) {
   if (node::IsIdentityPart(name)) return absl::OkStatus();
-  return UsageError(absl::StrCat(Quote(name), " is no name for a ", what, ": 1 to ",
+  return UsageError(absl::StrCat(Quote(name), " is not a valid name for a ", what, ": 1 to ",
                                  node::kIdentityPartBytesMax,
                                  " letters, digits, dots, dashes and underscores"));
 }
@@ -477,8 +477,9 @@ void CertCommand::AddGrantFlags(CLI::App& cert) {
         ->check(base::WhyNoValue)
         ->each([&prefixes](const std::string& prefix) { prefixes.push_back(prefix); });
   };
-  add_grant("--read", read_prefixes_, "Keys that a limited client may read; may be repeated");
-  add_grant("--write", write_prefixes_, "Keys that it may read and write; may be repeated");
+  add_grant("--read", read_prefixes_, "ACL: allow reads of this prefix; may be repeated");
+  add_grant("--write", write_prefixes_,
+            "ACL: allow reads and writes of this prefix; may be repeated");
   mirrored_.AddTo(cert);
 }
 
@@ -487,31 +488,22 @@ void CertCommand::Register(CommandLine& line) {
       {.name = "cert",
        .help =
            {.group = "Certificates",
-            .summary = "Make the certificates of nodes and clients, for --tls-dir",
+            .summary = "Manage the CA and the mTLS certificates for --tls-dir",
             .details =
-                "init     makes an authority in --ca-dir: whom a cluster trusts. Once for a "
-                "cluster,\n"
-                "         on a machine that is none of its nodes.\n"
-                "node     makes the directory --out for the node NAME at --host.\n"
-                "client   makes the directory --out for the client NAME. A reader reads, a "
-                "writer\n"
-                "         writes too, an admin also saves snapshots. --read and --write limit it "
-                "to\n"
-                "         the keys with those prefixes; --download and --upload, to those of an "
-                "edge.\n"
-                "renew    gives the directories NAME... new certificates for the same names and "
-                "hosts.\n"
-                "revoke   revokes all certificates of NAME, or the one with that serial number. "
-                "Copy the\n"
-                "         list it names to every node.\n"
-                "show     tells whose certificate is in a directory or file, and whether it "
-                "counts.\n"
+                "init     creates the certificate authority (CA) in --ca-dir. Run it once per\n"
+                "         cluster, on a machine that is not a node.\n"
+                "node     creates the directory --out for the node NAME at --host.\n"
+                "client   creates the directory --out for the client NAME. A reader reads, a\n"
+                "         writer also writes, an admin also saves snapshots. --read and\n"
+                "         --write limit it to prefixes; so do --download and --upload (edges).\n"
+                "renew    reissues the certificates in the directories NAME...\n"
+                "revoke   revokes all certificates of NAME, or the one with that serial\n"
+                "         number. Copy the revocation list (CRL) to every node.\n"
+                "show     shows the certificate in a directory or file, and its validity.\n"
                 "add-authority, switch-authority, drop-authority\n"
-                "         replace the authority in three steps, without an outage. Name the "
-                "directories\n"
-                "         of all nodes and clients, and copy them out after each step. The last "
-                "two\n"
-                "         first ask the members whether the step before has arrived.",
+                "         rotate the CA in three steps, without downtime. Name the directories\n"
+                "         of all nodes and clients, and copy them out after each step. The\n"
+                "         last two first check that the members have the previous step.",
             .examples =
                 {"slipctl cert init --ca-dir ca",
                  "slipctl cert node n1 --host n1.example,10.0.0.1 --ca-dir ca --out n1",
@@ -525,24 +517,23 @@ void CertCommand::Register(CommandLine& line) {
                   "init, node, client, renew, revoke, show,\nadd-authority, switch-authority or "
                   "drop-authority")
       ->required();
-  cert.add_option("NAME", arguments_, "Whose certificate; or its directory, or several");
+  cert.add_option("NAME", arguments_, "Name of the node or client, or certificate directories");
   const auto add = [&cert](const char* flag, std::string& value, const char* type,
                            const char* help) {
     cert.add_option(flag, value, help)->type_name(type)->check(base::WhyNoValue);
   };
-  add("--ca-dir", authority_path_, "DIR", "Where the authority is");
-  add("--out", out_path_, "DIR", "Where to put what a node or client needs");
+  add("--ca-dir", authority_path_, "DIR", "Directory of the certificate authority (CA)");
+  add("--out", out_path_, "DIR", "Output directory for the node or client");
   add("--host", hosts_, "HOST,...",
-      "Every name and address by which --peers and clients\nreach the node");
+      "All hostnames and IPs by which peers and clients\nreach the node (SANs)");
   add("--role", role_, "ROLE", "reader, writer or admin");
   AddGrantFlags(cert);
-  add("--cluster-name", cluster_name_, "NAME", "Of the new authority (default slipstream)");
-  add("--valid-for", valid_for_, "DURATION",
-      "How long it counts (default 365d; an authority: 3650d)");
-  cert.add_flag("--replace", replace_, "Put it in the place of one that is in --out");
+  add("--cluster-name", cluster_name_, "NAME", "Cluster name in the new CA (default slipstream)");
+  add("--valid-for", valid_for_, "DURATION", "Validity period (default 365d; for a CA 3650d)");
+  cert.add_flag("--replace", replace_, "Overwrite the certificate in --out");
   cert.add_flag("--publish", publish_,
-                "With renew: leave them at the hub for all edges, or NAME...");
-  cert.add_flag("--force", force_, "Switch or drop the authority without asking the members");
+                "With renew: distribute via the hub to all edges, or NAME...");
+  cert.add_flag("--force", force_, "Switch or drop the CA without checking the members");
 }
 
 }  // namespace slipstream::cli

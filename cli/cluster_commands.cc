@@ -320,18 +320,19 @@ absl::StatusOr<ExitCode> ClusterCommands::Explain(Session& session) const {
 
 void ClusterCommands::Register(CommandLine& line) {
   RegisterRoot(line);
-  CLI::App& status =
-      line.Add({.name = "status",
-                .aliases = {"info"},
-                .help = {.group = "Cluster",
-                         .summary = "Say how the cluster is, and what to do",
-                         .details = "Says first whether the members are up and agree, as the node "
-                                    "that answers sees them, and\nwhat to do if anything is wrong. "
-                                    "The rest is about that node alone.",
-                         .examples = {"slipctl status", "slipctl status --verbose",
-                                      "slipctl status -o json --endpoint 127.0.0.1:7401"}}},
-               [this](Session& session) { return Status(session); });
-  status.add_flag("-v,--verbose", verbose_, "Show all that the node tells of itself");
+  CLI::App& status = line.Add(
+      {.name = "status",
+       .aliases = {"info"},
+       .help = {.group = "Cluster",
+                .summary = "Show cluster health, with advice",
+                .details =
+                    "Shows whether the members are up and agree, as seen by the node that\n"
+                    "answers, and what to do about any problem. The rest of the output describes\n"
+                    "that node only.",
+                .examples = {"slipctl status", "slipctl status --verbose",
+                             "slipctl status -o json --endpoint 127.0.0.1:7401"}}},
+      [this](Session& session) { return Status(session); });
+  status.add_flag("-v,--verbose", verbose_, "Show all details of the node");
   line.Add({.name = "members",
             .help = {.group = "Cluster",
                      .summary = "List the members that a node knows",
@@ -345,29 +346,30 @@ void ClusterCommands::RegisterRoot(CommandLine& line) {
   CLI::App& root = line.Add(
       {.name = "root",
        .help = {.group = "Cluster",
-                .summary = "Say whether all copies agree",
-                .details = "Compares the roots of all members: equal roots mean equal "
-                           "data. While writes are under\nway it says as of when they agree. "
-                           "Exits with 5 if they do not, or if that cannot be told.\n-o raw "
-                           "prints the common root alone.\n\nWith --prefix it shows this node's "
-                           "root of those keys. An edge compares that with its hub's.",
+                .summary = "Check whether all replicas agree (Merkle roots)",
+                .details =
+                    "Compares the Merkle roots of all members: equal roots mean equal data.\n"
+                    "During writes it shows as of when they agree. Exits with 5 if they differ or\n"
+                    "cannot be compared. -o raw prints only the common root.\n"
+                    "With --prefix it shows this node's root of those keys. An edge compares that\n"
+                    "with its hub's.",
                 .examples = {"slipctl root", "slipctl root --verbose", "slipctl root -o raw",
                              "slipctl root --prefix config/"}},
        .has_raw_output = true},
       [this](Session& session) { return Root(session); });
-  root.add_option("--prefix", prefix_, "Only the keys that begin with this, without their versions")
+  root.add_option("--prefix", prefix_, "Hash only keys with this prefix, ignoring versions")
       ->type_name("PREFIX")
       ->check(base::WhyNoValue);
-  root.add_flag("-v,--verbose", verbose_, "Show whole roots");
+  root.add_flag("-v,--verbose", verbose_, "Show full root hashes");
 }
 
 void ClusterCommands::RegisterExplain(CommandLine& line) {
   CLI::App& explain = line.Add(
       {.name = "explain",
        .help = {.group = "Cluster",
-                .summary = "Say what each member has of a key",
-                .details = "Asks all members for their version of KEY. Says who wrote the newest "
-                           "and when, and\nwhether a majority has it. Changes nothing.",
+                .summary = "Show each member's version of a key",
+                .details = "Asks all members for their version of KEY. Shows which node wrote the\n"
+                           "newest, when, and whether a majority has it. Read-only.",
                 .examples = {"slipctl explain greeting", "slipctl explain greeting -o json"}}},
       [this](Session& session) { return Explain(session); });
   explain.add_option("KEY", key_, "The key, present or not")->required();
@@ -380,14 +382,13 @@ void ClusterCommands::RegisterWait(CommandLine& line) {
            {.group = "Cluster",
             .summary = "Wait until all members agree, or have a write",
             .details =
-                "--converged exits with 0 as soon as every member has all that was written before, "
-                "and\ncounts for a level. Then one of three or more members may be stopped. "
-                "Clients "
-                "may go on\nwriting. After the timeout (default 30s) it exits with 124, and says "
-                "what "
-                "is missing.\n\n"
-                "--version waits until a write has reached --level, which settles an unknown "
-                "outcome.\n--token-file does the same for all that a token names.\n\n"
+                "--converged exits with 0 once every member has all earlier writes and counts\n"
+                "for quorums. It is then safe to stop one of three or more members. Clients\n"
+                "may keep writing. After the timeout (default 30s) it exits with 124, and\n"
+                "says what is missing.\n"
+                "--version waits until a write has reached --level, which resolves an unknown\n"
+                "outcome.\n"
+                "--token-file does the same for all writes that the token covers.\n"
                 "--mirrored with --prefix has a default timeout of 2m.",
             .examples = {"slipctl wait --converged",
                          "slipctl wait --version 01a2b3c4d5e60000-9f3c5a7e1b2d4c68 --level quorum",
@@ -395,18 +396,17 @@ void ClusterCommands::RegisterWait(CommandLine& line) {
        .timeout = kWaitTimeout},
       [this](Session& session) { return Wait(session); });
   wait.add_flag("--converged", converged_, "Wait until every member has caught up, and votes");
-  wait.add_flag("--mirrored", mirrored_, "At an edge: wait until each prefix has the hub's root");
+  wait.add_flag("--mirrored", mirrored_, "At an edge: wait until each prefix matches the hub");
   wait.add_option("--prefix", prefix_,
                   "With --mirrored, at a hub: wait until the edges have these keys")
       ->type_name("PREFIX")
       ->check(base::WhyNoValue);
-  wait.add_flag("--voters", voters_,
-                "With --converged: leave out the non-voters, which may be off");
+  wait.add_flag("--voters", voters_, "With --converged: ignore non-voters");
   wait.add_option("--version", version_text_, "Wait for the write with this version")
       ->type_name("VERSION")
       ->check(base::WhyNoValue);
   consistency_.AddToRead(wait, ConsistencyFlags::Keys::kMany);
-  wait.add_flag("-v,--verbose", verbose_, "Show whole roots");
+  wait.add_flag("-v,--verbose", verbose_, "Show full root hashes");
 }
 
 }  // namespace slipstream::cli

@@ -30,8 +30,9 @@ void ConsistencyFlags::AddBothTo(CLI::App& command, Keys keys, absl::string_view
 
 void ConsistencyFlags::AddTokenFileTo(CLI::App& command) {
   command
-      .add_option("--token-file", token_path_,
-                  "See all that earlier commands with this file\nwrote or read, on any node")
+      .add_option(
+          "--token-file", token_path_,
+          "Read your writes on any node: keeps a consistency\ntoken in this file between commands")
       ->type_name("FILE")
       ->check(base::WhyNoValue);
 }
@@ -55,8 +56,8 @@ absl::StatusOr<Consistency> ConsistencyFlags::Open(Keys keys) const {
 absl::StatusOr<v1::Version> ParseVersionFlag(const char* flag, absl::string_view text) {
   const absl::StatusOr<base::Version> parsed = base::ParseVersion(text);
   if (!parsed.ok()) {
-    return UsageError(
-        absl::StrCat(flag, ": ", Quote(text), " is no version, <16 hex digits>-<16 hex digits>"));
+    return UsageError(absl::StrCat(flag, ": ", Quote(text),
+                                   " is not a version, <16 hex digits>-<16 hex digits>"));
   }
   v1::Version version;
   version.set_hlc(parsed->hlc);

@@ -134,8 +134,8 @@ absl::StatusOr<ExitCode> DeleteRange(const DeleteScope& scope, const Consistency
                                                               : std::vector{scope.range});
   if (consent == Consent::kAsked && !CanAsk()) {
     return UsageError(
-        "nobody can be asked whether to delete a range, as standard input or standard error is no "
-        "terminal; --yes deletes it without a question");
+        "cannot confirm the range delete, as standard input or standard error is not a terminal; "
+        "--yes skips the confirmation");
   }
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout, consistency));

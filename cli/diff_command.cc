@@ -102,16 +102,16 @@ void DiffCommand::Register(CommandLine& line) {
   CLI::App& diff = line.Add(
       {.name = "diff",
        .help = {.group = "Cluster",
-                .summary = "List the keys that differ between two copies",
-                .details = "Compares two nodes, or a node and a snapshot on this machine. Writes "
-                           "may go on: what\ndiffers between nodes is looked at again, and listed "
-                           "only if it stays so. Exits with 5\nif a key differs. --timeout is the "
-                           "longest silence, not the whole time.",
+                .summary = "List the keys that differ between nodes or snapshots",
+                .details =
+                    "Compares two nodes, or a node and a local snapshot. Writes may continue: a\n"
+                    "difference between nodes is rechecked, and listed only if it persists. Exits\n"
+                    "with 5 if a key differs. --timeout is an idle timeout, not a total.",
                 .examples = {"slipctl diff 127.0.0.1:7401 127.0.0.1:7402",
                              "slipctl diff /backup/slip-4f2a9c01d3e5b786 127.0.0.1:7401 -o json"}}},
       [this](Session& session) { return Diff(session); });
   diff.add_option("A", a_, "A node as HOST:PORT, or the directory of a snapshot")->required();
-  diff.add_option("B", b_, "The other one")->required();
+  diff.add_option("B", b_, "The node or snapshot to compare with")->required();
 }
 
 }  // namespace slipstream::cli

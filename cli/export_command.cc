@@ -37,14 +37,14 @@ namespace slipstream::cli {
 namespace {
 
 constexpr size_t kPieceBytes = 256 << 10;
-constexpr absl::string_view kLossOfExport = "an import of this export can bring ended ones back";
+constexpr absl::string_view kLossOfExport = "an import of this export can revive ended sessions";
 
 absl::StatusOr<PairFormat> ParseExportFormat(absl::string_view text) {
   if (text.empty() || text == "jsonl") return PairFormat::kJsonLines;
   if (text == "tsv") return PairFormat::kTsv;
   if (text == "csv") return PairFormat::kCsv;
   return UsageError(
-      absl::StrCat("--format: ", Quote(text), " is not a form; write jsonl, tsv or csv"));
+      absl::StrCat("--format: ", Quote(text), " is not a format; write jsonl, tsv or csv"));
 }
 
 // A listing goes on at another node when its own leaves, and ends early if that one lacks keys.
@@ -62,7 +62,7 @@ absl::StatusOr<PairFormat> ExportCommand::ChooseFormat() const {
   SLIP_ASSIGN_OR_RETURN(const PairFormat format, ParseExportFormat(format_text_));
   if (!spreadsheet_) return format;
   if (format_text_.empty() || format == PairFormat::kCsv) return PairFormat::kSpreadsheet;
-  return UsageError("--spreadsheet: only CSV is written for one; leave out --format");
+  return UsageError("--spreadsheet always writes CSV; leave out --format");
 }
 
 absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
@@ -228,23 +228,22 @@ void ExportCommand::Register(CommandLine& line) {
        .help = {.group = "Keys",
                 .summary = "Write keys and values to a file",
                 .details =
-                    "Writes JSON Lines in the byte order of the keys. Import reads them back "
-                    "exactly: any bytes, and\nwhen a key expires. CSV and tab-separated "
-                    "lines are refused at the first key that they cannot\ncarry. FILE gets "
-                    "its name only at the very end. --timeout is the longest silence, not "
-                    "the\nwhole time.",
+                    "Writes JSON Lines in byte order of the keys. Import reads them back exactly,\n"
+                    "including binary data and expiry times. CSV and TSV fail at the first key\n"
+                    "that they cannot represent. FILE appears only once it is complete. --timeout\n"
+                    "is an idle timeout, not a total.",
                 .examples = {"slipctl export backup.jsonl",
                              "slipctl export --prefix user/ --format=csv users.csv",
                              "slipctl export --snapshot /backup/latest --prefix user/"}}},
       [this](Session& session) { return Export(session); });
-  command.add_option("FILE", file_, "Where to write; -, as by default: standard output");
+  command.add_option("FILE", file_, "Output file (default -, standard output)");
   command.add_option("--format", format_text_, "jsonl, tsv or csv (default jsonl)")
       ->type_name("FORMAT")
       ->check(base::WhyNoValue);
-  command.add_flag("--spreadsheet", spreadsheet_, "Write CSV in which a spreadsheet runs no cell");
+  command.add_flag("--spreadsheet", spreadsheet_, "Write CSV with spreadsheet formulas escaped");
   range_.AddTo(command);
   command.add_flag("--sessions", sessions_, kSessionsHelp);
-  command.add_flag("--force", force_, "Replace FILE if it is there");
+  command.add_flag("--force", force_, "Overwrite FILE if it exists");
   consistency_.AddTokenFileTo(command);
   allow_behind_.AddTo(command);
   snapshot_.AddTo(command);

@@ -47,9 +47,9 @@ constexpr uint64_t kPairsBetweenShows = 1024;
 absl::StatusOr<std::optional<ImportFormat>> ParseImportFormat(absl::string_view text) {
   if (text == "auto") return std::optional<ImportFormat>();
   if (const std::optional<ImportFormat> format = FormatOfFlag(text)) return format;
-  return UsageError(absl::StrCat("--format: ", Quote(text),
-                                 " is not a form; write auto, tsv, csv, "
-                                 "jsonl, json, consul, etcd, env or properties"));
+  return UsageError(absl::StrCat(
+      "--format: ", Quote(text),
+      " is not a format; write auto, tsv, csv, jsonl, json, consul, etcd, env or properties"));
 }
 
 absl::StatusOr<std::optional<TextEncoding>> ParseEncoding(absl::string_view text) {
@@ -67,8 +67,8 @@ absl::StatusOr<std::optional<char>> ParseSeparator(absl::string_view text) {
   if (text.empty()) return std::optional<char>();
   if (text == "tab" || text == "\t") return std::optional('\t');
   if (text == "," || text == ";") return std::optional(text.front());
-  return UsageError(
-      absl::StrCat("--separator: ", Quote(text), " parts no columns; write ',', ';' or tab"));
+  return UsageError(absl::StrCat("--separator: ", Quote(text),
+                                 " is not a supported separator; write ',', ';' or tab"));
 }
 
 // Versions that know only these forms do not name them in JSON, and scripts may compare all of it.
@@ -91,12 +91,12 @@ absl::StatusOr<DialectHints> ImportCommand::ParseHints() const {
   SLIP_ASSIGN_OR_RETURN(hints.separator, ParseSeparator(separator_text_));
   const ImportFormat format = hints.format.value_or(ImportFormat::kCsv);
   if (format == ImportFormat::kCsv) return hints;
-  if (hints.separator.has_value()) return UsageError("--separator: only CSV has one to choose");
-  if (heading_) return UsageError("--heading: only CSV has one; it may have TABs too");
+  if (hints.separator.has_value()) return UsageError("--separator applies only to CSV");
+  if (heading_) return UsageError("--heading applies only to CSV, which may be tab-separated");
   if (columns_.is_given() && format != ImportFormat::kJsonLines &&
       format != ImportFormat::kJsonEntries) {
     return UsageError(absl::StrCat(columns_.key.empty() ? "--value-column" : "--key-column",
-                                   ": only csv, jsonl and json have any to choose"));
+                                   " applies only to csv, jsonl and json"));
   }
   return hints;
 }
@@ -108,11 +108,11 @@ absl::StatusOr<ReadOptions> ImportCommand::ParseOptions() const {
   SLIP_ASSIGN_OR_RETURN(options.encoding, ParseEncoding(encoding_text_));
   if (!absl::SimpleAtoi(from_line_text_, &options.from_line) || options.from_line == 0) {
     return UsageError(absl::StrCat("--from-line: ", Quote(from_line_text_),
-                                   " is no line; lines are counted from 1"));
+                                   " is not a line number; lines are counted from 1"));
   }
   if (!absl::SimpleAtoi(from_entry_text_, &options.from_entry) || options.from_entry == 0) {
     return UsageError(absl::StrCat("--from-entry: ", Quote(from_entry_text_),
-                                   " is no entry; entries are counted from 1"));
+                                   " is not an entry number; entries are counted from 1"));
   }
   if (merge_) return UsageError("--merge is for a Redis; a file is always merged");
   if (sessions_ && (keep_going_ || options.from_line > 1 || options.from_entry > 1))
@@ -288,13 +288,12 @@ void ImportCommand::Register(CommandLine& line) {
       {.name = "import",
        .help = {.group = "Keys",
                 .summary = "Store or delete many keys",
-                .details = "Reads KEY<TAB>VALUE lines, CSV, JSON Lines as export writes them, a "
-                           "JSON array or object, the\n"
-                           "output of consul kv export and etcdctl get -w json, .env and "
-                           ".properties files, and tells\n"
-                           "them apart by itself; with --delete a key a line. A file is checked as "
-                           "a whole before\n"
-                           "anything is written. If the command ends early, it says how to go on.",
+                .details =
+                    "Reads KEY<TAB>VALUE lines, CSV, JSON Lines from export, a JSON array or\n"
+                    "object, the output of consul kv export and etcdctl get -w json, and .env and\n"
+                    ".properties files. The format is detected automatically. A file is validated\n"
+                    "in full before anything is written. If the import is interrupted, it says\n"
+                    "how to resume.",
                 .examples = {"slipctl import users.csv",
                              "slipctl import --key-column Code --value-column Name countries.csv",
                              "slipctl import --key-prefix shop/ .env",
@@ -304,44 +303,38 @@ void ImportCommand::Register(CommandLine& line) {
                              "new:7400",
                              "slipctl import --delete old-keys.txt"}}},
       [this](Session& session) { return Import(session); });
-  import.add_option("FILE", file_,
-                    "What to read, or redis://HOST:PORT;\n-, as by default: standard input");
-  import.add_flag("--delete", delete_, "Delete keys, one a line");
+  import.add_option("FILE", file_, "Input file or redis://HOST:PORT\n(default -, standard input)");
+  import.add_flag("--delete", delete_, "Delete the keys listed, one per line");
   import
       .add_option("--format", format_text_,
                   "auto, tsv, csv, jsonl, json, consul, etcd,\nenv or properties (default auto)")
       ->type_name("FORMAT");
-  import.add_option("--key-prefix", key_prefix_, "Put this before each key")
+  import.add_option("--key-prefix", key_prefix_, "Prepend this to each key")
       ->type_name("PREFIX")
       ->check(base::WhyNoValue);
-  import
-      .add_option("--key-column", columns_.key,
-                  "The column with the keys: a name, or a number from 1")
+  import.add_option("--key-column", columns_.key, "Key column: a name, or a number from 1")
       ->type_name("COLUMN")
       ->check(base::WhyNoValue);
-  import.add_option("--value-column", columns_.value, "The column with the values")
+  import.add_option("--value-column", columns_.value, "Value column: a name or a number")
       ->type_name("COLUMN")
       ->check(base::WhyNoValue);
-  import.add_flag("--heading", heading_, "Leave out the first row of CSV");
-  import.add_flag("--no-heading", no_heading_, "Take the first row for a key, whatever it says");
-  import
-      .add_option("--separator", separator_text_, "What parts the columns of CSV: ',', ';' or tab")
+  import.add_flag("--heading", heading_, "Skip the first CSV row as a header");
+  import.add_flag("--no-heading", no_heading_, "Treat the first row as data, not a header");
+  import.add_option("--separator", separator_text_, "CSV delimiter: ',', ';' or tab")
       ->type_name("CHARACTER")
       ->check(base::WhyNoValue);
   import
       .add_option("--encoding", encoding_text_,
                   "auto, utf-16le, utf-16be, windows-1252,\nor bytes: store them as they are")
       ->type_name("ENCODING");
-  import.add_option("--from-line", from_line_text_, "Leave out the lines before this one")
-      ->type_name("NUMBER");
-  import
-      .add_option("--from-entry", from_entry_text_, "The same for the entries of a JSON document")
+  import.add_option("--from-line", from_line_text_, "Start at this line")->type_name("NUMBER");
+  import.add_option("--from-entry", from_entry_text_, "Start at this entry of a JSON document")
       ->type_name("NUMBER");
   import.add_flag("--keep-going", keep_going_,
-                  "Leave out lines that are wrong, and check nothing\nbefore the rest is written; "
-                  "read a Redis\nthat is full or cut off");
+                  "Skip invalid lines, and do not validate the file\nbefore writing; accept a "
+                  "source Redis\nthat is full or cut off");
   import.add_flag("--sessions", sessions_, kSessionsHelp);
-  import.add_flag("--merge", merge_, "From a Redis: expect keys here that it lacks");
+  import.add_flag("--merge", merge_, "From Redis: allow existing keys that it lacks");
   consistency_.AddToWrite(import, ConsistencyFlags::Keys::kMany);
 }
 

@@ -59,19 +59,18 @@ void InspectCommand::Register(CommandLine& line) {
        .help = {.group = "Files",
                 .summary = "Print a file of a data directory as text, without a server",
                 .details =
-                    "Knows the files of data directories, snapshots and proofs by their first "
-                    "bytes. Of a\ndirectory it prints a line for each file. "
-                    "Takes no lock and writes nothing.\nExits with 7 if anything fails its "
-                    "checks, with 3 if there is no such file.",
+                    "Detects the files of data directories, snapshots and proofs by their first\n"
+                    "bytes. For a directory it prints one line per file. Takes no lock and writes\n"
+                    "nothing.\n"
+                    "Exits with 7 if a check fails, and with 3 if the file does not exist.",
                 .examples = {"slipctl inspect /var/lib/slipstream",
                              "slipctl inspect data/0000000000000001.log --records --limit 20",
                              "slipctl inspect data/identity -o json | jq .header.durable_lsn"}}},
       [this](Session& session) { return Inspect(session); });
   inspect.add_option("PATH", path_, "A file, or a data directory")->required();
-  inspect.add_flag("--records", records_, "List the records of a segment, the entries of a run");
+  inspect.add_flag("--records", records_, "List a segment's records or a run's entries");
   inspect
-      .add_option("--limit", limit_text_,
-                  "Show at most so many of a list, frames aside\n(default 100)")
+      .add_option("--limit", limit_text_, "Maximum entries per list, except frames\n(default 100)")
       ->type_name("COUNT")
       ->check(base::WhyNoValue);
 }

@@ -173,7 +173,8 @@ absl::StatusOr<std::optional<v1::GetResponse>> ReadFromSnapshot(const std::strin
 }
 
 void AddIfVersion(CLI::App& command, std::string& if_version) {
-  command.add_option("--if-version", if_version, "Only if the key's last write has this version")
+  command
+      .add_option("--if-version", if_version, "Only if the key has this version (compare-and-swap)")
       ->type_name("VERSION")
       ->check(base::WhyNoValue);
 }
@@ -303,7 +304,7 @@ absl::StatusOr<ExitCode> KeyCommands::DeleteMany(Session& session) const {
 absl::StatusOr<ExitCode> KeyCommands::Increment(Session& session) const {
   int64_t by = 0;
   if (!absl::SimpleAtoi(by_text_, &by)) {
-    return UsageError(absl::StrCat("BY: ", Quote(by_text_), " is no whole number of 64 bits"));
+    return UsageError(absl::StrCat("BY: ", Quote(by_text_), " is not a 64-bit integer"));
   }
   v1::IncrementRequest request;
   request.set_key(key_);
@@ -336,15 +337,14 @@ void KeyCommands::RegisterPut(CommandLine& line) {
        .aliases = {"set"},
        .help = {.group = "Keys",
                 .summary = "Store a value",
-                .details = "Prints the version that the write was given. With --ttl the "
-                           "key is gone after that\ntime, up to 3650d, by the clock of "
-                           "the node that takes the write.\n\n--if-absent and "
-                           "--if-version hold for the whole cluster with --level serial. At "
-                           "any\nother level they hold on the node that is asked, alone: another "
-                           "node can grant the same\nto somebody else at the same time. "
-                           "Exits with 6 if the condition does not hold.\n\n"
-                           "--level quorum answers when a majority of the members has the write. "
-                           "Exits with 8 if\nthe outcome is not known, and says how to settle it.",
+                .details =
+                    "Prints the write's version. With --ttl (up to 3650d) the key expires by the\n"
+                    "clock of the node that accepts the write.\n"
+                    "--if-absent and --if-version are atomic across the cluster only with --level\n"
+                    "serial. At other levels they are checked on one node, so two clients at\n"
+                    "different nodes can both succeed. Exits with 6 if the condition fails.\n"
+                    "--level quorum returns once a majority of the members has the write. Exits\n"
+                    "with 8 if the outcome is unknown, and says how to resolve it.",
                 .examples = {"slipctl put greeting hello",
                              "slipctl put order/17 paid --level quorum",
                              "slipctl put config/limit 100 --if-absent --level serial",
@@ -355,11 +355,11 @@ void KeyCommands::RegisterPut(CommandLine& line) {
   put.add_option("KEY", key_, "The key, 1 to 4,096 bytes")->required();
   value_option_ = put.add_option("VALUE", value_, "The value; may be empty");
   value_file_option_ =
-      put.add_option("--value-file", value_file_, "Take the value from a file; -: standard input")
+      put.add_option("--value-file", value_file_, "Read the value from a file, or - for stdin")
           ->type_name("FILE");
-  put.add_flag("--if-absent", if_absent_, "Only if the key is not there");
+  put.add_flag("--if-absent", if_absent_, "Only if the key does not exist");
   AddIfVersion(put, if_version_);
-  put.add_option("--ttl", ttl_text_, "How long the key is there, as 500ms, 10m or 7d")
+  put.add_option("--ttl", ttl_text_, "Time to live, such as 500ms, 10m or 7d")
       ->type_name("DURATION")
       ->check(base::WhyNoValue);
   consistency_.AddToWrite(put, Keys::kOne);
@@ -369,18 +369,17 @@ void KeyCommands::RegisterDelete(CommandLine& line) {
   CLI::App& remove = line.Add(
       {.name = "delete",
        .aliases = {"del", "rm"},
-       .help =
-           {.group = "Keys",
-            .summary = "Delete a key, or all keys of a range",
-            .details =
-                "KEY need not be there. Prints the version that the delete was given. "
-                "--if-version holds as\nwith put: for the whole cluster only with --level serial. "
-                "Exits with 6 if it does not.\n\nWith --prefix, --from or --to it says how many "
-                "keys there are, asks, deletes them, and prints\nhow many they were. If "
-                "it ends early, the same command goes on. That cannot be serial.",
-            .examples = {"slipctl delete greeting", "slipctl delete -o json greeting",
-                         "slipctl delete --prefix session/",
-                         "slipctl delete --from 2025-01 --to 2026-01 --yes"}},
+       .help = {.group = "Keys",
+                .summary = "Delete a key, or all keys of a range",
+                .details =
+                    "KEY need not exist. Prints the delete's version. --if-version is atomic\n"
+                    "across the cluster only with --level serial, and exits with 6 if it fails.\n"
+                    "With --prefix, --from or --to it counts the keys, asks for confirmation,\n"
+                    "deletes them and prints the count. If interrupted, run it again. Range\n"
+                    "deletes cannot be serial.",
+                .examples = {"slipctl delete greeting", "slipctl delete -o json greeting",
+                             "slipctl delete --prefix session/",
+                             "slipctl delete --from 2025-01 --to 2026-01 --yes"}},
        .has_raw_output = true},
       [this](Session& session) { return Delete(session); });
   delete_key_option_ = remove.add_option("KEY", key_, "The key");
@@ -390,7 +389,7 @@ void KeyCommands::RegisterDelete(CommandLine& line) {
   remove.get_option("--prefix")->check(WhyEmpty);
   for (const char* bound : {"--from", "--to"}) remove.get_option(bound)->check(base::WhyNoValue);
   remove.add_flag("--sessions", sessions_, kSessionsHelp);
-  remove.add_flag("--yes", yes_, "Do not ask");
+  remove.add_flag("--yes", yes_, "Skip the confirmation");
   consistency_.AddToWrite(remove, Keys::kOne);
 }
 
@@ -399,13 +398,13 @@ void KeyCommands::RegisterIncrement(CommandLine& line) {
       {.name = "incr",
        .aliases = {"increment"},
        .help = {.group = "Keys",
-                .summary = "Add to a number, and print the sum",
+                .summary = "Increment a counter and print the new value",
                 .details =
-                    "The value is a decimal number of 64 bits, and a key that is not there "
-                    "counts as 0.\nAnother value, or a sum that does not fit, is refused.\n\n"
-                    "Use --level serial if clients count at several nodes: at any other "
-                    "level, increments\nat different nodes can overwrite each other. Exits "
-                    "with 8 if the outcome is not known;\nto repeat it then may count twice.",
+                    "The value is a 64-bit decimal integer; a missing key counts as 0. Any other\n"
+                    "value, or an overflow, is an error.\n"
+                    "Use --level serial if clients increment at several nodes: at other levels,\n"
+                    "concurrent increments can be lost. Exits with 8 if the outcome is unknown; a\n"
+                    "retry may then count twice.",
                 .examples = {"slipctl incr visits --level serial",
                              "slipctl incr stock/42 -3 --level serial",
                              "slipctl incr requests/10.0.0.7 --ttl 1m"}},
@@ -413,7 +412,7 @@ void KeyCommands::RegisterIncrement(CommandLine& line) {
       [this](Session& session) { return Increment(session); });
   increment.add_option("KEY", key_, "The key")->required();
   increment.add_option("BY", by_text_, "What to add; may be negative (default 1)");
-  increment.add_option("--ttl", ttl_text_, "How long the key is there, if this creates it")
+  increment.add_option("--ttl", ttl_text_, "Time to live, if this creates the key")
       ->type_name("DURATION")
       ->check(base::WhyNoValue);
   consistency_.AddToWrite(increment, Keys::kOne);
@@ -423,19 +422,17 @@ void KeyCommands::RegisterTouch(CommandLine& line) {
   CLI::App& touch = line.Add(
       {.name = "touch",
        .help = {.group = "Keys",
-                .summary = "Give a key a new time to live",
+                .summary = "Set a key's time to live (TTL)",
                 .details =
-                    "Keeps the value, and prints the version that the write was given. Exits "
-                    "with 3 if the key\nis not there. Without --level serial it can undo a "
-                    "put or a delete that another node has\njust taken.",
+                    "Keeps the value, and prints the write's version. Exits with 3 if the key\n"
+                    "does not exist. Without --level serial it can undo a concurrent put or\n"
+                    "delete at another node.",
                 .examples = {"slipctl touch session/7 --ttl 30m",
                              "slipctl touch session/7 --ttl never --level serial"}},
        .has_raw_output = true},
       [this](Session& session) { return Touch(session); });
   touch.add_option("KEY", key_, "The key")->required();
-  touch
-      .add_option("--ttl", ttl_text_,
-                  "How long the key is there from now on, as 10m;\nnever: it does not expire")
+  touch.add_option("--ttl", ttl_text_, "New time to live, such as 10m;\nnever removes the expiry")
       ->type_name("DURATION")
       ->check(base::WhyNoValue)
       ->required();
@@ -446,16 +443,15 @@ void KeyCommands::Register(CommandLine& line) {
   RegisterPut(line);
   CLI::App& get = line.Add(
       {.name = "get",
-       .help =
-           {.group = "Keys",
-            .summary = "Print the value of a key",
-            .details =
-                "Prints the value and a newline; -o raw exactly the value's bytes. "
-                "Exits with 3 if the key\nis not there. --level quorum reads the newest "
-                "that a majority of the members has.\n--level serial reads in one order with all "
-                "serial writes of the key.",
-            .examples = {"slipctl get greeting", "slipctl get notes -o raw | gunzip",
-                         "slipctl get greeting --snapshot /backup/slip-0123456789abcdef"}},
+       .help = {.group = "Keys",
+                .summary = "Print the value of a key",
+                .details =
+                    "Prints the value and a newline; -o raw prints only the value's bytes. Exits\n"
+                    "with 3 if the key does not exist. --level quorum reads the newest value\n"
+                    "among a majority of the members. --level serial is linearizable with the\n"
+                    "key's serial writes.",
+                .examples = {"slipctl get greeting", "slipctl get notes -o raw | gunzip",
+                             "slipctl get greeting --snapshot /backup/slip-0123456789abcdef"}},
        .has_raw_output = true},
       [this](Session& session) { return Get(session); });
   get.add_option("KEY", key_, "The key")->required();

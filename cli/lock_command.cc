@@ -40,35 +40,34 @@ void LockCommand::Register(CommandLine& line) {
        .help = {.group = "Keys",
                 .summary = "Run a command while holding a lock",
                 .details =
-                    "Waits for the lock, runs COMMAND without a shell, renews the lock meanwhile, "
-                    "and releases\nit at the end. Exits with the code of COMMAND. It needs a "
+                    "Waits for the lock, runs COMMAND without a shell, renews the lock meanwhile,\n"
+                    "and releases it at the end. Exits with the code of COMMAND. It needs a\n"
                     "majority of the voters.\n\n"
-                    "If the lock is lost or cannot be renewed, COMMAND and its children get "
-                    "SIGTERM and then\nSIGKILL before the time to live ends, and the exit code is "
-                    "9. No process that COMMAND has\nstarted outlives it.\n\n"
-                    "$SLIPCTL_FENCING_TOKEN is a number that is greater for each later holder.",
+                    "If the lock is lost or cannot be renewed, COMMAND and its children get\n"
+                    "SIGTERM and then SIGKILL before the lease ends, and the exit code is 9. No\n"
+                    "process that COMMAND has started outlives it.\n\n"
+                    "$SLIPCTL_FENCING_TOKEN is a number that increases with each new holder.",
                 .examples = {"slipctl lock migration -- ./migrate.sh",
                              "slipctl lock nightly --no-wait -- backup --all",
                              "slipctl lock deploy --wait 5m -- sh -c 'git pull && make install'"},
                 .tail = "COMMAND [ARGUMENTS]"}},
       [this](Session& session) { return Run(session); });
-  lock.add_option("NAME", name_, "The lock, which is the key of this name")
+  lock.add_option("NAME", name_, "Name of the lock, which is also its key")
       ->required()
       ->check(WhyEmpty);
   lock.add_option("--ttl", ttl_text_,
-                  absl::StrCat("How long the lock outlasts a holder that has died\n(default ",
+                  absl::StrCat("Lease time: how long the lock outlives a dead holder\n(default ",
                                ttl_text_, ")"))
       ->type_name("DURATION")
       ->check(base::WhyNoValue);
-  lock.add_option("--wait", wait_text_, "Exit with 124 if the lock is still held after so long")
+  lock.add_option("--wait", wait_text_, "Wait at most this long, then exit with 124")
       ->type_name("DURATION")
       ->check(base::WhyNoValue);
   lock.add_flag("--no-wait", no_wait_, "Exit with 6 if the lock is held");
   lock.add_option(
           "--linger", linger_text_,
-          absl::StrCat(
-              "How long a process that reads the output of COMMAND\nmay go on after it (default ",
-              linger_text_, ")"))
+          absl::StrCat("How long a process that reads COMMAND's output\nmay outlive it (default ",
+                       linger_text_, ")"))
       ->type_name("DURATION")
       ->check(base::WhyNoValue);
 }

@@ -147,8 +147,8 @@ absl::Status Propose(const Plan& plan, const std::string& text, Consent consent,
   if (consent == Consent::kGiven) return absl::OkStatus();
   PrintJson(plan, "planned", session);
   return UsageError(
-      "nothing was changed: nobody can be asked, as standard input or standard error is no "
-      "terminal; --yes makes the change without a question");
+      "nothing was changed: cannot ask for confirmation, as standard input or standard error is "
+      "not a terminal; --yes skips it");
 }
 
 }  // namespace
@@ -164,7 +164,7 @@ absl::StatusOr<ExitCode> ChangeMembers(v1::ChangeMembersRequest request, Consent
   if (changes) {
     SLIP_RETURN_IF_ERROR(Propose(plan, PlanText(plan), consent, session));
   } else {
-    session.error << "slipctl: the members are so already; nothing has to change\n";
+    session.error << "slipctl: the membership is already as requested; nothing has to change\n";
   }
   for (const Plan::Seat& seat : RemovedSeats(plan)) MoveRedisClientsAway(seat, *client, session);
   const Interrupt interrupt;

@@ -19,7 +19,7 @@ namespace {
 absl::StatusOr<std::string> ParseAddress(const std::string& text) {
   const absl::StatusOr<std::vector<std::string>> endpoints = ParseEndpoints(text);
   if (!endpoints.ok()) return UsageError(absl::StrCat("ADDRESS: ", endpoints.status().message()));
-  if (endpoints->size() > 1) return UsageError("ADDRESS is that of one node, not a list");
+  if (endpoints->size() > 1) return UsageError("ADDRESS must be a single address, not a list");
   return endpoints->front();
 }
 
@@ -85,33 +85,29 @@ void MemberCommand::Register(CommandLine& line) {
                 .summary = "List, add, remove or replace members",
                 .details =
                     "list                  shows the role and the phase of each member.\n"
-                    "add ADDRESS           adds the node that listens there. It copies all keys, "
-                    "and then votes.\n"
-                    "remove NAME...        takes members out, and says when they may be switched "
-                    "off.\n"
-                    "replace NAME ADDRESS  gives the place of NAME to the node that listens "
-                    "there.\n"
-                    "start-over            has the node at --endpoint set its data aside, and be "
-                    "filled anew.\n\n"
-                    "A change shows its plan and asks. Without a terminal and --yes it only shows "
-                    "the plan, and\nexits with 2. Clients may go on writing. The command waits "
-                    "until the change is complete, or\nfor --timeout; the change goes on without "
-                    "it.",
+                    "add ADDRESS           adds a node. It copies all keys, then votes.\n"
+                    "remove NAME...        removes members, and says when they can be shut down.\n"
+                    "replace NAME ADDRESS  replaces the member NAME with the node at ADDRESS.\n"
+                    "start-over            sets aside the data at --endpoint, and resyncs it.\n\n"
+                    "A change shows its plan and asks for confirmation. Without a terminal or\n"
+                    "--yes it only shows the plan, and exits with 2. Clients may keep writing.\n"
+                    "The command waits until the change is complete or --timeout passes; the\n"
+                    "change continues either way.",
                 .examples = {"slipctl member list", "slipctl member add 10.0.0.4:7400",
-                             "slipctl member remove n3 --yes",
-                             "slipctl member replace n2 10.0.0.5:7400"}}},
+                             "slipctl member remove n3-7400 --yes",
+                             "slipctl member replace n2:7400 10.0.0.5:7400"}}},
       [this](Session& session) { return Run(session); });
   member.add_option("ACTION", action_, "list, add, remove, replace or start-over")->required();
   member
       .add_option("ARGUMENTS", arguments_,
-                  "NAME is the name or the address of a member;\n"
+                  "NAME is a member's address, or its name in member list;\n"
                   "ADDRESS is HOST:PORT, as the members reach it")
       ->take_all()
       ->check(base::WhyNoValue);
-  member.add_flag("--non-voter", non_voter_, "add: it holds all keys, but is in no majority");
+  member.add_flag("--non-voter", non_voter_, "add: it holds all keys, but counts for no quorum");
   member.add_flag("--force", force_,
-                  "remove: go on even if no majority is left.\nThat may lose acknowledged writes");
-  member.add_flag("--yes", yes_, "Make the change without a question");
+                  "remove: proceed even without a quorum.\nThis may lose acknowledged writes");
+  member.add_flag("--yes", yes_, "Skip the confirmation");
 }
 
 }  // namespace slipstream::cli

@@ -159,24 +159,24 @@ void ProofCommands::Register(CommandLine& line) {
   CLI::App& prove = line.Add(
       {.name = "prove",
        .help = {.group = "Proofs",
-                .summary = "Write a proof that a key is there, or not",
+                .summary = "Write a Merkle proof that a key is present or absent",
                 .details = "Prints the proof as JSON; its format is in docs/internals/merkle.md.",
                 .examples = {"slipctl prove greeting > proof.json",
                              "slipctl prove nobody -o json | jq .presence"}},
        .timeout = absl::Seconds(30),
        .has_raw_output = true},
       [this](Session& session) { return Prove(session); });
-  prove.add_option("KEY", key_, "The key, there or not")->required();
+  prove.add_option("KEY", key_, "The key, present or not")->required();
   CLI::App& verify =
       line.Add({.name = "verify",
                 .help = {.group = "Proofs",
                          .summary = "Check a proof against a root, without a server",
-                         .details = "Exits with 7 if the file proves nothing against the root.",
+                         .details = "Exits with 7 if the proof is not valid for the root.",
                          .examples = {"slipctl verify proof.json --root \"$(slipctl root -o raw)\"",
                                       "slipctl prove greeting | slipctl verify - --root HASH"}}},
                [this](Session& session) { return Verify(session); });
-  verify.add_option("FILE", file_, "The proof; -: standard input")->required();
-  verify.add_option("--root", root_text_, "The root that you trust")->type_name("HASH")->required();
+  verify.add_option("FILE", file_, "The proof file, or - for stdin")->required();
+  verify.add_option("--root", root_text_, "The trusted Merkle root")->type_name("HASH")->required();
 }
 
 }  // namespace slipstream::cli

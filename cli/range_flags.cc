@@ -13,12 +13,14 @@ namespace slipstream::cli {
 
 void RangeFlags::AddTo(CLI::App& command) {
   prefix_option_ =
-      command.add_option("--prefix", prefix_, "Only keys that begin so")->type_name("PREFIX");
+      command.add_option("--prefix", prefix_, "Only keys with this prefix")->type_name("PREFIX");
   // No bound at all is what an unset variable must not come to mean.
-  command.add_option("--from", from_, "Only this key and greater ones")
+  command.add_option("--from", from_, "Start of the range (inclusive)")
       ->type_name("KEY")
       ->check(WhyEmpty);
-  command.add_option("--to", to_, "Only keys below this one")->type_name("KEY")->check(WhyEmpty);
+  command.add_option("--to", to_, "End of the range (exclusive)")
+      ->type_name("KEY")
+      ->check(WhyEmpty);
 }
 
 void RangeFlags::AddArgumentTo(CLI::App& command) {

@@ -29,13 +29,13 @@ void RevertAction::Register(CommandLine& line, CLI::App& snapshot) {
   CLI::App& command = line.AddAction(
       snapshot,
       {.name = "revert",
-       .help = {.summary = "Undo a mistake: make keys of the running cluster as in a snapshot",
+       .help = {.summary = "Roll keys of the running cluster back to a snapshot",
                 .details =
-                    "Shows what it would put back, overwrite and delete, and asks. Without a "
-                    "range, that is about\nall keys. It makes ordinary new writes, so they also "
-                    "win on a member that is away. What it\nreplaces is saved in a file first, "
-                    "and slipctl import of that file undoes the revert. If it\nends early, run "
-                    "it again. --timeout is the longest silence, 30 s by default.",
+                    "Shows what it would restore, overwrite and delete, and asks for\n"
+                    "confirmation. Without a range it covers all keys. It makes ordinary new\n"
+                    "writes, so they also win on a member that is offline. Replaced values are\n"
+                    "first saved to a file; slipctl import of that file undoes the revert. If\n"
+                    "interrupted, run it again. --timeout is an idle timeout (default 30s).",
                 .examples = {"slipctl snapshot revert /backup/latest --prefix user:",
                              "slipctl snapshot revert /backup/latest --missing-only --yes"}},
        .timeout = kRevertTimeout},
@@ -46,18 +46,18 @@ void RevertAction::Register(CommandLine& line, CLI::App& snapshot) {
   command.get_option("--prefix")->check(WhyEmpty);
   for (const char* bound : {"--from", "--to"}) command.get_option(bound)->check(base::WhyNoValue);
   command.add_flag("--missing-only", options_.scope.is_missing_only,
-                   "Only put back keys that are not there");
+                   "Only restore keys that do not exist");
   command.add_flag("--include-locks", options_.scope.includes_locks,
                    "Also revert keys that look like locks");
   command.add_flag("--sessions", options_.scope.covers_sessions, kSessionsHelp);
-  command.add_flag("--yes", yes_, "Do not ask");
+  command.add_flag("--yes", yes_, "Skip the confirmation");
   command
       .add_option("--undo-file", options_.undo_path,
-                  "A new file for what is replaced\n(default undo-DATE-TIME.jsonl)")
+                  "New file for the replaced values\n(default undo-DATE-TIME.jsonl)")
       ->type_name("FILE")
       ->check(base::WhyNoValue);
   command.add_flag("--force", options_.is_forced,
-                   "Take a snapshot of another cluster, or one that lacks values");
+                   "Accept a snapshot of another cluster, or an incomplete one");
   consistency_.AddToWrite(command, ConsistencyFlags::Keys::kMany);
   // At level one, it could replace writes of other nodes without having seen and saved them.
   command.get_option("--level")

@@ -126,14 +126,12 @@ void ScanCommands::RegisterScan(CommandLine& line) {
        .help = {.group = "Keys",
                 .summary = "List keys and values",
                 .details =
-                    "Prints KEY<TAB>VALUE lines in the byte order of the keys; what is not "
-                    "printable is escaped.\n-o json prints an object a line, -o raw the "
-                    "bytes as they are: a TAB or a line break within them\nlooks like one "
-                    "between them. To read all back with import, use export.\n"
-                    "--timeout is the longest silence, not the whole time.\n\n"
-                    "Where the index of keys is off or still being built (status --verbose), "
-                    "the node searches\nthrough all keys for each part of the list. To scan "
-                    "all of them there, use --order=hash.",
+                    "Prints KEY<TAB>VALUE lines in byte order, escaping unprintable characters.\n"
+                    "-o json prints one object per line. -o raw escapes nothing, so TABs and\n"
+                    "newlines are ambiguous. For a file that import can read back, use export.\n"
+                    "--timeout is an idle timeout, not a total.\n"
+                    "If the key index is off or still building (status --verbose), each page of\n"
+                    "results costs a full scan. To list all keys there, use --order=hash.",
                 .examples = {"slipctl scan user: --limit 10",
                              "slipctl scan --from 2026-01 --to 2026-02 --reverse",
                              "slipctl scan --keys-only > keys.txt",
@@ -142,13 +140,13 @@ void ScanCommands::RegisterScan(CommandLine& line) {
       [this](Session& session) { return Scan(session); });
   scan_range_.AddArgumentTo(scan);
   scan_range_.AddTo(scan);
-  scan.add_flag("--reverse", reverse_, "From the greatest key down");
-  scan.add_flag("--keys-only", keys_only_, "Leave the values out");
-  scan.add_option("--limit", limit_text_, "At most so many")
+  scan.add_flag("--reverse", reverse_, "List in descending order");
+  scan.add_flag("--keys-only", keys_only_, "Omit the values");
+  scan.add_option("--limit", limit_text_, "Maximum number of keys")
       ->type_name("COUNT")
       ->check(base::WhyNoValue);
   scan.add_option("--order", order_text_,
-                  "key (default), or hash: by SHA-256(key), a search\nthrough all keys")
+                  "key (default), or hash: by SHA-256(key),\nin one full scan")
       ->type_name("ORDER");
   consistency_.AddTokenFileTo(scan);
   allow_behind_.AddTo(scan);
@@ -160,8 +158,9 @@ void ScanCommands::RegisterCount(CommandLine& line) {
       {.name = "count",
        .help = {.group = "Keys",
                 .summary = "Count keys",
-                .details = "Prints how many keys the node that is asked has "
-                           "of the range; all, if none is given.",
+                .details =
+                    "Prints the number of keys in the range (default: all keys) on the node that\n"
+                    "answers.",
                 .examples = {"slipctl count user:", "slipctl count --from 2026-01 --to 2026-02"}},
        .timeout = kCountTimeout,
        .has_raw_output = true},

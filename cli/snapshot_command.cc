@@ -6,10 +6,10 @@ void SnapshotCommand::Register(CommandLine& line) {
   CLI::App& snapshot = line.AddWithActions(
       {.name = "snapshot",
        .help = {.group = "Snapshots",
-                .summary = "Make backups, check them, and go back to one",
-                .details = "A snapshot is the data of one node at one moment, as a directory. It "
-                           "may be renamed, copied\nor reached by a link. Each action has a help "
-                           "of its own.",
+                .summary = "Create, verify and restore backups",
+                .details =
+                    "A snapshot is a point-in-time backup of one node, as a directory. It may be\n"
+                    "renamed, copied or symlinked. Each action has its own --help.",
                 .examples = {"slipctl snapshot fetch /backup", "slipctl snapshot list /backup",
                              "slipctl snapshot restore --help"}}});
   // The help shows the actions in this order.

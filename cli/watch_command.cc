@@ -122,32 +122,32 @@ void WatchCommand::Register(CommandLine& line) {
   CLI::App& watch = line.Add(
       {.name = "watch",
        .help = {.group = "Keys",
-                .summary = "Follow changes as they happen",
+                .summary = "Stream changes to keys",
                 .details =
-                    "Prints put<TAB>KEY<TAB>VALUE and delete<TAB>KEY lines until it is "
-                    "ended. The last state of\neach key comes at least once. When the node "
-                    "leaves or loses its peers, it goes on with\nanother endpoint. If writes "
-                    "that it has passed are lost, or deletes that it has not seen\nare forgotten, "
-                    "it starts over and says so.\n\n"
-                    "With --expiry it also prints expire<TAB>KEY when the time to live of a key "
-                    "ends.\n\n"
-                    "--exec runs COMMAND with /bin/sh for each change instead. The value is "
-                    "its standard input;\n$SLIPCTL_KEY is the key, $SLIPCTL_EVENT put, "
-                    "delete or expire. If it fails, the watch\nexits with 1.",
+                    "Prints put<TAB>KEY<TAB>VALUE and delete<TAB>KEY lines until interrupted. The\n"
+                    "latest state of each key is delivered at least once. If the node stops or\n"
+                    "loses its peers, the watch fails over to another endpoint. If writes it has\n"
+                    "passed are lost, or deletes it has not seen are garbage collected, it starts\n"
+                    "over and says so.\n"
+                    "With --expiry it also prints expire<TAB>KEY when a key expires.\n"
+                    "--exec instead runs COMMAND with /bin/sh for each change, with the value on\n"
+                    "stdin, the key in $SLIPCTL_KEY, and put, delete or expire in $SLIPCTL_EVENT.\n"
+                    "If COMMAND fails, the watch exits with 1.",
                 .examples = {"slipctl watch --prefix config/ --present",
                              "slipctl watch --prefix service/ --present --expiry",
                              "slipctl watch --prefix order/ --token-file orders.token -o json",
                              "slipctl watch config/motd --exec 'cat > motd.txt'"}}},
       [this](Session& session) { return Watch(session); });
-  watch.add_option("KEY", key_, "One key; without it and a range, all keys")->check(WhyEmpty);
+  watch.add_option("KEY", key_, "Key to watch (default: the range, or all keys)")->check(WhyEmpty);
   range_.AddTo(watch);
   watch.add_flag("--present", present_,
-                 "Begin with the keys that are there, unless\nthere is a token to go on from");
-  watch.add_flag("--expiry", expiry_, "Also tell when a key expires");
-  watch.add_option("--token-file", token_path_, "Go on from this file, and keep it current")
+                 "Print the existing keys first, unless\nresuming from --token-file");
+  watch.add_flag("--expiry", expiry_, "Also report when keys expire");
+  watch
+      .add_option("--token-file", token_path_, "Resume from the token in this file, and update it")
       ->type_name("FILE")
       ->check(base::WhyNoValue);
-  watch.add_flag("--no-start-over", no_start_over_, "Exit with 4 in place of starting over");
+  watch.add_flag("--no-start-over", no_start_over_, "Exit with 4 instead of starting over");
   watch.add_option("--exec", command_, "Run this for each change")
       ->type_name("COMMAND")
       ->check(base::WhyNoValue);

@@ -67,8 +67,8 @@ absl::Status AllRefuse(const std::vector<Refusal>& refusals) {
 
 void AllowBehindFlag::AddTo(CLI::App& command) {
   command.add_flag("--allow-behind", is_given_,
-                   "If all endpoints are behind or lack keys, take the\n"
-                   "data as it is, and exit with 0");
+                   "If all endpoints lag or lack keys, accept stale\n"
+                   "or partial data and exit with 0");
 }
 
 absl::Status AllowBehindFlag::CheckNotGiven() const {

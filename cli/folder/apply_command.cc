@@ -14,15 +14,16 @@ void ApplyCommand::Register(CommandLine& line) {
   CLI::App& apply = line.Add(
       {.name = "apply",
        .help = {.group = "Keys",
-                .summary = "Make keys equal to the files of a folder",
+                .summary = "Publish the files of a folder as keys",
                 .details =
-                    "Stores each file of DIR under PREFIX and its path, and skips .git. It shows\n"
-                    "its plan, asks, and writes what differs. Last it writes a manifest, by\n"
-                    "which slipctl sync knows that the version is whole.\n\n"
-                    "A file .slipstream-modes in DIR declares the modes, with lines such as\n"
-                    "\"*.key 600\". Without it they are those of the disk.\n\n"
-                    "It needs a majority of the voters, and two applies take turns. The default\n"
-                    "timeout is 2m. To roll back, apply the earlier files with --prune.",
+                    "Stores each file of DIR at PREFIX plus its path, skipping .git. It shows a\n"
+                    "plan, asks for confirmation, and writes the differences. Last it writes a\n"
+                    "manifest, which tells slipctl sync that the version is complete.\n"
+                    "A file .slipstream-modes in DIR sets permissions, with lines such as\n"
+                    "\"*.key 600\". Without it, those on disk are used.\n"
+                    "It needs a majority of the voters, and concurrent applies run one at a time.\n"
+                    "The default timeout is 2m. To roll back, apply the earlier files with\n"
+                    "--prune.",
                 .examples = {"slipctl apply nginx --prefix config/nginx/ --prune --dry-run",
                              "slipctl apply nginx --prefix config/nginx/ --prune --yes --rollout "
                              "--message 'Add a site'"}},
@@ -35,14 +36,14 @@ void ApplyCommand::Register(CommandLine& line) {
   apply.add_option("DIR", options_.directory, "The folder with the files")
       ->required()
       ->check(base::WhyNoValue);
-  apply.add_option("--prefix", options_.prefix, "What the keys begin with")
+  apply.add_option("--prefix", options_.prefix, "Key prefix of the files")
       ->type_name("PREFIX")
       ->required()
       ->check(WhyNoFolderPrefix);
   apply.add_flag("--prune", options_.prunes, "Delete the keys that have no file");
   apply
       .add_option("--exclude", options_.excluded,
-                  "Skip what a pattern of .gitignore names; may be repeated")
+                  "Skip a .gitignore-style pattern; may be repeated")
       ->type_name("PATTERN")
       ->allow_extra_args(false)
       ->take_all()
@@ -52,11 +53,11 @@ void ApplyCommand::Register(CommandLine& line) {
   apply.add_flag("--allow-private", options_.allows_private,
                  "Let all files become private at once");
   apply.add_flag("--allow-empty", options_.allows_empty, "Accept a folder without files");
-  apply.add_option("--message", options_.message, "Say why, in the manifest")
+  apply.add_option("--message", options_.message, "Message to record in the manifest")
       ->type_name("TEXT")
       ->check(base::WhyNoValue);
   apply.add_flag("--dry-run", options_.is_dry_run, "List each change, and write nothing");
-  apply.add_flag("--yes", yes_, "Do not ask");
+  apply.add_flag("--yes", yes_, "Skip the confirmation");
   apply.add_flag("--wait", options_.waits, "Wait until every connected edge has the keys");
   CLI::Option* const rollout = apply.add_flag("--rollout", options_.waits_for_hosts,
                                               "Wait until every connected host runs the version");

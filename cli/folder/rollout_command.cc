@@ -69,10 +69,10 @@ void RolloutCommand::Register(CommandLine& line) {
        .help = {.group = "Keys",
                 .summary = "Show which hosts run which version of a folder",
                 .details =
-                    "Lists the hosts whose slipctl sync has reported, with their errors.\n\n"
-                    "With --wait it exits with 0 when every connected host runs the present\n"
-                    "version, with 1 when one refuses it or is missing, and with 6 when a later\n"
-                    "version has come. The default timeout is 2m.",
+                    "Lists the hosts whose slipctl sync has reported, with their errors.\n"
+                    "With --wait it exits with 0 when every connected host runs the current\n"
+                    "version, with 1 if a host rejects it or is missing, and with 6 if a newer\n"
+                    "version supersedes it. The default timeout is 2m.",
                 .examples = {"slipctl rollout --prefix config/nginx/",
                              "slipctl rollout --prefix config/nginx/ --wait --allow-missing"}},
        .timeout = absl::Minutes(2)},
@@ -80,14 +80,14 @@ void RolloutCommand::Register(CommandLine& line) {
         SLIP_RETURN_IF_ERROR(Run(session));
         return ExitCode::kOk;
       });
-  rollout.add_option("--prefix", goal_.prefix, "What the folder's keys begin with")
+  rollout.add_option("--prefix", goal_.prefix, "Key prefix of the folder")
       ->type_name("PREFIX")
       ->required()
       ->check(WhyNoFolderPrefix);
   CLI::Option* const wait =
       rollout.add_flag("--wait", waits_, "Wait until every connected host runs the version");
   rollout.add_flag("--allow-missing", goal_.allows_missing, kAllowMissingHelp)->needs(wait);
-  rollout.add_option("--forget", forgotten_, "Forget a host whose sync has ended for good")
+  rollout.add_option("--forget", forgotten_, "Remove a retired host from the list")
       ->type_name("HOST[:DIR]")
       ->check(base::WhyNoValue);
 }

@@ -35,16 +35,16 @@ void SyncCommand::Register(CommandLine& line) {
   CLI::App& sync = line.Add(
       {.name = "sync",
        .help = {.group = "Keys",
-                .summary = "Keep a folder equal to keys",
+                .summary = "Keep a local folder in sync with keys",
                 .details =
                     "Waits until the keys of PREFIX match the manifest of slipctl apply. It then\n"
-                    "stages that version, runs --check, swaps DIR in one step, and runs --exec.\n"
+                    "stages that version, runs --check, swaps DIR atomically, and runs --exec.\n"
                     "After a failed check it keeps the last good version. A failed --exec is\n"
-                    "tried again.\n\n"
+                    "retried.\n"
                     "Both commands run with /bin/sh. $SLIPCTL_DIR is the staged folder for\n"
                     "--check, and DIR for --exec. As root, --check also finds the staged folder\n"
-                    "at DIR; $SLIPCTL_CURRENT is the old one. DIR must be absent, empty, or made\n"
-                    "by sync. The default timeout is 10s.",
+                    "at DIR; $SLIPCTL_CURRENT is the old one. DIR must be absent, empty, or\n"
+                    "created by sync. The default timeout is 10s.",
                 .examples = {"slipctl sync app --prefix config/app/ --once",
                              "slipctl sync www --prefix config/www/ --check 'nginx -t -c "
                              "$SLIPCTL_DIR/nginx.conf'",
@@ -60,28 +60,28 @@ void SyncCommand::Register(CommandLine& line) {
                            const char* help) {
     sync.add_option(flag, value, help)->type_name(type)->check(base::WhyNoValue);
   };
-  sync.add_option("DIR", options_.directory, "The folder to keep")
+  sync.add_option("DIR", options_.directory, "The folder to keep in sync")
       ->required()
       ->check(base::WhyNoValue);
-  sync.add_option("--prefix", options_.prefix, "What the keys begin with")
+  sync.add_option("--prefix", options_.prefix, "Key prefix of the files")
       ->type_name("PREFIX")
       ->required()
       ->check(WhyNoFolderPrefix);
-  add("--check", "COMMAND", options_.check, "Take a version only if this exits with 0");
-  add("--exec", "COMMAND", options_.command, "Run this when a version is in place");
-  add("--time-limit", "DURATION", time_limit_text_,
-      "End either command after so long (default 5m)");
-  sync.add_flag("--once", options_.is_once, "Exit after the present version");
+  add("--check", "COMMAND", options_.check, "Install a version only if this exits with 0");
+  add("--exec", "COMMAND", options_.command, "Run this after installing a version");
+  add("--time-limit", "DURATION", time_limit_text_, "Timeout of --check and --exec (default 5m)");
+  sync.add_flag("--once", options_.is_once, "Sync the current version, then exit");
   sync.add_flag("--allow-empty", options_.allows_empty, "Accept a version without files");
   sync.add_flag("--allow-outside-links", options_.allows_outside_links,
-                "Accept links that lead out of DIR");
+                "Accept symlinks that point outside DIR");
   sync.add_flag("--switch-prefix", options_.switches_prefix, "Replace the files of another prefix");
   sync.add_flag("--no-namespace", options_.shuns_namespace,
                 "Let --check see the old folder at DIR");
-  sync.add_flag("--no-manifest", options_.ignores_manifest, "Take any keys once they are quiet");
+  sync.add_flag("--no-manifest", options_.ignores_manifest,
+                "Sync without a manifest, once changes pause");
   add("--quiet-time", "DURATION", quiet_time_text_,
-      "With --no-manifest: for how long (default 2s)");
-  add("--mode", "MODE", mode_text_, "With --no-manifest: that of the files (default 600)");
+      "With --no-manifest: debounce time (default 2s)");
+  add("--mode", "MODE", mode_text_, "With --no-manifest: file permissions (default 600)");
 }
 
 }  // namespace slipstream::cli

@@ -59,7 +59,7 @@ void WarnOfSessions(const std::string& prefix, const Offers& offers, Client& cli
       !HasFurtherRecords(range, client.endpoint(), session))
     return;
   session.error << SessionsWarning(
-                       absl::StrCat("ended ones can live on in a copy of ", Quote(prefix)))
+                       absl::StrCat("ended sessions can live on in a copy of ", Quote(prefix)))
                 << "\n";
 }
 

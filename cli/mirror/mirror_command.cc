@@ -18,16 +18,16 @@ void MirrorCommand::Register(CommandLine& line) {
   CLI::App& mirror = line.AddWithActions(
       {.name = "mirror",
        .help = {.group = "Cluster",
-                .summary = "Let edges mirror prefixes, and see how they are",
+                .summary = "Manage and monitor replication between edges and a hub",
                 .details =
-                    "An edge is a node outside the cluster that downloads some prefixes and "
-                    "uploads its own.\nThe cluster is its hub. Each action has a help of its own.",
+                    "An edge is a node outside the cluster that downloads some prefixes and\n"
+                    "uploads its own. The cluster is its hub. Each action has its own --help.",
                 .examples = {"slipctl mirror add --download config/ --upload shop/17/",
                              "slipctl mirror list"}}});
   RegisterAdd(line, mirror);
   line.AddAction(mirror,
                  {.name = "list",
-                  .help = {.summary = "At the hub: show the prefixes, and how each edge is",
+                  .help = {.summary = "At the hub: show the prefixes and each edge's state",
                            .examples = {"slipctl mirror list", "slipctl mirror list -o json"}}},
                  ListMirrors);
   RegisterRemove(line, mirror);
@@ -60,17 +60,17 @@ void MirrorCommand::RegisterAdd(CommandLine& line, CLI::App& mirror) {
       mirror,
       {.name = "add",
        .help = {.summary = "At the hub: allow prefixes to be mirrored",
-                .details = "Any number of edges may download a prefix, but only one may upload "
-                           "it.\nA prefix that was added before takes --keep and --bytes-max, and "
-                           "else stays as it is.",
+                .details =
+                    "Any number of edges may download a prefix, but only one may upload it.\n"
+                    "For an existing prefix, only --keep and --bytes-max are updated.",
                 .examples = {"slipctl mirror add --download config/",
                              "slipctl mirror add --download config/ --upload shop/17/",
                              "slipctl mirror add --upload shop/17/ --keep --bytes-max 10GiB"}},
        .timeout = kSerialTimeout},
       run);
   prefixes_.AddTo(add);
-  add.add_flag("--keep", keep_, "The hub keeps each uploaded key: no delete or expiry travels");
-  add.add_option("--bytes-max", bytes_max_, "The most that an upload takes at the hub; 0: no limit")
+  add.add_flag("--keep", keep_, "Keep uploaded keys at the hub despite deletes and expiry");
+  add.add_option("--bytes-max", bytes_max_, "Storage quota of an upload at the hub; 0: no limit")
       ->type_name("SIZE")
       ->check(base::WhyNoValue);
 }
@@ -85,7 +85,7 @@ void MirrorCommand::RegisterRemove(CommandLine& line, CLI::App& mirror) {
   CLI::App& remove = line.AddAction(
       mirror,
       {.name = "remove",
-       .help = {.summary = "At the hub: end the mirrors of a prefix, or forget an edge",
+       .help = {.summary = "At the hub: stop mirroring a prefix, or forget an edge",
                 .details =
                     "The keys stay on both sides. To lock an edge out, revoke its certificate.",
                 .examples = {"slipctl mirror remove --upload shop/17/ --edge shop17",
@@ -93,7 +93,7 @@ void MirrorCommand::RegisterRemove(CommandLine& line, CLI::App& mirror) {
        .timeout = kSerialTimeout},
       run);
   prefixes_.AddTo(remove);
-  remove.add_option("--edge", edge_name_, "Take this edge off the list, until it connects again")
+  remove.add_option("--edge", edge_name_, "Unlist this edge until it reconnects")
       ->type_name("NAME")
       ->check(base::WhyNoValue);
 }
@@ -122,22 +122,20 @@ void MirrorCommand::RegisterResume(CommandLine& line, CLI::App& mirror) {
   CLI::App& resume = line.AddAction(
       mirror,
       {.name = "resume",
-       .help =
-           {.summary = "Let a stopped mirror go on",
-            .details =
-                "An upload merges its keys with the hub's, and stops any other machine that "
-                "uploads "
-                "them.\nA download takes the hub's keys in place of the edge's. The command waits "
-                "until the mirror\nhas caught up, or for --timeout; the mirror goes on without it."
-                "\n\nAt the hub it takes --edge or --all, and asks for a side if both have "
-                "changed a key.\n"
-                "At the edge itself it takes neither, and prefers the hub.",
-            .examples = {"slipctl mirror resume --edge shop17",
-                         "slipctl mirror resume --all --prefer edge",
-                         "slipctl mirror resume shop/17/ --keep-edge"}},
+       .help = {.summary = "Resume a stopped mirror",
+                .details =
+                    "An upload merges its keys with the hub's, and stops any other machine that\n"
+                    "uploads them. A download replaces the edge's keys with the hub's. The\n"
+                    "command waits until the mirror has caught up or --timeout passes; the mirror\n"
+                    "continues either way.\n"
+                    "At the hub, give --edge or --all; on a conflict it asks which side wins.\n"
+                    "At the edge, give neither; the hub wins by default.",
+                .examples = {"slipctl mirror resume --edge shop17",
+                             "slipctl mirror resume --all --prefer edge",
+                             "slipctl mirror resume shop/17/ --keep-edge"}},
        .timeout = absl::Minutes(10)},
       [this](Session& session) { return Resume(session); });
-  resume.add_option("PREFIX", resumed_prefix_, "Of the mirror, if several are stopped");
+  resume.add_option("PREFIX", resumed_prefix_, "The mirror's prefix, if several are stopped");
   resume.add_option("--edge", edge_name_, "At the hub: the edge, as mirror list names it")
       ->type_name("NAME")
       ->check(base::WhyNoValue);
@@ -145,8 +143,9 @@ void MirrorCommand::RegisterResume(CommandLine& line, CLI::App& mirror) {
   resume.add_option("--prefer", preferred_, "Whose value wins a conflict: hub or edge")
       ->type_name("SIDE")
       ->check(base::WhyNoValue);
-  resume.add_flag("--keep-edge", keep_edge_, "Merge nothing: the hub loses what the edge lacks");
-  resume.add_flag("--yes", yes_, "Delete keys, or stop another machine, without a question");
+  resume.add_flag("--keep-edge", keep_edge_,
+                  "Do not merge: the hub loses keys that the edge lacks");
+  resume.add_flag("--yes", yes_, "Delete keys, or stop another uploader, without confirmation");
 }
 
 }  // namespace slipstream::cli

@@ -82,12 +82,12 @@ void FailoverCommand::Register(CommandLine& line) {
   CLI::App& failover =
       line.Add({.name = "failover",
                 .help = {.group = "Cluster",
-                         .summary = "Make another node the active one of its Redis group",
+                         .summary = "Fail over a Redis group to a standby",
                          .details = "Ask any node of the group. No acknowledged write is lost.",
-                         .examples = {"slipctl failover", "slipctl failover --to n2"}},
+                         .examples = {"slipctl failover", "slipctl failover --to n2-7400"}},
                 .timeout = kFailoverTimeout},
                [this](Session& session) { return Run(session); });
-  failover.add_option("--to", successor_, "The node that is to take over (default: any standby)")
+  failover.add_option("--to", successor_, "Node to promote (default: any standby)")
       ->type_name("NAME");
 }
 

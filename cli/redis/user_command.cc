@@ -38,31 +38,32 @@ void UserCommand::Register(CommandLine& line) {
   CLI::App& user = line.AddWithActions(
       {.name = "user",
        .help = {.group = "Certificates",
-                .summary = "Make passwords for Redis clients",
-                .details = "It changes only a file, which each node gets as --redis-users.\nEach "
-                           "action has a help of its own.",
+                .summary = "Manage Redis users, passwords and ACLs",
+                .details =
+                    "Edits only the users file, which each node reads as --redis-users. Each\n"
+                    "action has its own --help.",
                 .examples = {"slipctl user add web --write redis/0/ --users-file users",
                              "slipctl user list --users-file users"}}});
   RegisterAdd(line, user);
   AddFileFlag(
       line.AddAction(user,
                      {.name = "list",
-                      .help = {.summary = "Show the users, a line for each password",
+                      .help = {.summary = "List the users, one line per password",
                                .examples = {"slipctl user list --users-file users",
                                             "slipctl user list --users-file users -o json"}}},
                      std::bind_front(&UserCommand::List, this)));
   CLI::App& rotate = line.AddAction(
       user,
       {.name = "rotate",
-       .help = {.summary = "Give a user a second password",
-                .details = "When all clients have it, end the first with remove --old-password.",
+       .help = {.summary = "Add a second password, for rotation",
+                .details = "Once all clients use it, drop the first with remove --old-password.",
                 .examples = {"slipctl user rotate web --users-file users",
                              "slipctl user rotate web --users-file users -o json"}}},
       std::bind_front(&UserCommand::Rotate, this));
   CLI::App& remove = line.AddAction(
       user,
       {.name = "remove",
-       .help = {.summary = "Lock a user out, or end its older password",
+       .help = {.summary = "Remove a user, or its older password",
                 .examples = {"slipctl user remove web --users-file users",
                              "slipctl user remove web --old-password --users-file users"}}},
       std::bind_front(&UserCommand::Remove, this));
@@ -87,17 +88,18 @@ void UserCommand::RegisterAdd(CommandLine& line, CLI::App& user) {
   AddFileFlag(add);
   add.add_option("--role", role_, "reader or writer (default: writer with --write)")
       ->type_name("ROLE");
-  add.add_option("--read", read_prefixes_, "It may read only these keys; may be repeated")
+  add.add_option("--read", read_prefixes_, "ACL: allow reads of this prefix; may be repeated")
       ->type_name("PREFIX")
       ->allow_extra_args(false);
-  add.add_option("--write", write_prefixes_, "It may read and write these; may be repeated")
+  add.add_option("--write", write_prefixes_,
+                 "ACL: allow reads and writes of this prefix; may be repeated")
       ->type_name("PREFIX")
       ->allow_extra_args(false);
-  add.add_flag("--scripts", scripts_, "It may run scripts, although it is limited");
+  add.add_flag("--scripts", scripts_, "Allow Lua scripts despite an ACL");
 }
 
 void UserCommand::AddFileFlag(CLI::App& action) {
-  action.add_option("--users-file", path_, "The file with the users")
+  action.add_option("--users-file", path_, "The users file, as given to --redis-users")
       ->type_name("FILE")
       ->required()
       ->check(base::WhyNoValue);
@@ -175,7 +177,7 @@ absl::StatusOr<ExitCode> UserCommand::List(Session& session) const {
 absl::StatusOr<node::Identity> UserCommand::ParseIdentity() const {
   if (!node::IsIdentityPart(name_))
     return UsageError(absl::StrCat(
-        Quote(name_), " is no name; use letters and digits, and . _ - behind the first"));
+        Quote(name_), " is not a valid name; use letters and digits, and . _ - after the first"));
   if (!role_.empty() && role_ != "reader" && role_ != "writer")
     return UsageError(absl::StrCat("--role: ", Quote(role_), " is not reader or writer"));
   const bool writes = role_.empty() ? !write_prefixes_.empty() : role_ == "writer";

@@ -188,8 +188,8 @@ class RevertRun {
     }
     if (session_.format == OutputFormat::kJson) session_.out << Line(RevertJson(report_));
     return UsageError(
-        "nothing was changed: nobody can be asked, as standard input or standard error is no "
-        "terminal; --yes reverts without a question");
+        "nothing was changed: cannot ask for confirmation, as standard input or standard error is "
+        "not a terminal; --yes skips it");
   }
 
   void WarnOfLosses() {

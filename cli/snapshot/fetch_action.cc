@@ -52,7 +52,7 @@ void ShowFetched(const FetchedSnapshot& fetched, const std::vector<std::string>&
 absl::StatusOr<ExitCode> FetchAction::Run(Session& session) const {
   uint32_t keep_count = 0;
   if (!keep_.empty() && (!absl::SimpleAtoi(keep_, &keep_count) || keep_count == 0)) {
-    return UsageError(absl::StrCat("--keep: ", Quote(keep_), " is no count of 1 or more"));
+    return UsageError(absl::StrCat("--keep: ", Quote(keep_), " is not a positive integer"));
   }
   SLIP_ASSIGN_OR_RETURN(const std::string path, AbsolutePath(directory_));
   // A snapshot holds all keys and values.
@@ -82,22 +82,22 @@ void FetchAction::Register(CommandLine& line, CLI::App& snapshot) {
   CLI::App& command = line.AddAction(
       snapshot,
       {.name = "fetch",
-       .help = {.summary = "Bring a snapshot of a node to this machine",
-                .details = "The snapshot is verified, and becomes DIR/slip-DATE-ROOT. Only "
-                           "what earlier snapshots in DIR\nlack is moved, and each stays "
-                           "whole by itself. After a break, the same command goes on.\nA "
-                           "reader's certificate is enough.",
+       .help = {.summary = "Download a snapshot of a node to this machine",
+                .details =
+                    "The snapshot is verified and stored as DIR/slip-DATE-ROOT. Transfers are\n"
+                    "incremental against earlier snapshots in DIR, yet each is self-contained. If\n"
+                    "interrupted, run it again to resume. A reader's certificate is enough.",
                 .examples = {"slipctl snapshot fetch /backup",
                              "slipctl snapshot fetch /backup --keep 7 -o raw"}},
        .timeout = kSilenceMax,
        .has_raw_output = true},
       [this](Session& session) { return Run(session); });
-  command.add_option("DIR", directory_, "Where to put it, on this machine")->required();
+  command.add_option("DIR", directory_, "Destination directory, on this machine")->required();
   command
       .add_option("--keep", keep_,
-                  "Afterwards, remove fetched snapshots of this cluster\n"
-                  "but for the newest COUNT. Renamed ones stay, and\n"
-                  "so do those with writes that the new one lacks")
+                  "Keep only the newest COUNT fetched snapshots of this\n"
+                  "cluster, plus renamed ones and those with writes\n"
+                  "that the new one lacks")
       ->type_name("COUNT")
       ->check(base::WhyNoValue);
   allow_behind_.AddTo(command);

@@ -93,15 +93,15 @@ void ListAction::Register(CommandLine& line, CLI::App& snapshot) {
   CLI::App& command = line.AddAction(
       snapshot,
       {.name = "list",
-       .help = {.summary = "Show the snapshots in a directory, the oldest first",
-                .details = "Needs no server. Reads only what each snapshot says of itself; "
-                           "verify reads all of it.\nExits with 7 if one is seen to be "
-                           "damaged.",
+       .help = {.summary = "List the snapshots in a directory, oldest first",
+                .details =
+                    "Needs no server. Reads only each snapshot's metadata; verify reads all data.\n"
+                    "Exits with 7 if it finds damage.",
                 .examples = {"slipctl snapshot list /backup",
                              "slipctl snapshot list /backup -o raw | tail -n 1"}},
        .has_raw_output = true},
       [this](Session& session) { return Run(session); });
-  command.add_option("DIR", directory_, "Where the snapshots are, on this machine")->required();
+  command.add_option("DIR", directory_, "Directory of snapshots, on this machine")->required();
 }
 
 }  // namespace slipstream::cli

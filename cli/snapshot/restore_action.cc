@@ -105,20 +105,18 @@ void RestoreAction::Register(CommandLine& line, CLI::App& snapshot) {
   CLI::App& command = line.AddAction(
       snapshot,
       {.name = "restore",
-       .help = {.summary = "Make the data directory of a new node from a snapshot",
-                .details = "Needs no server, and is meant for a cluster that is lost. Keys "
-                           "that were deleted since the\nsnapshot are deleted again when the "
-                           "new node meets a member that knows of it. To undo a\nmistake in "
-                           "a running cluster, use slipctl snapshot revert.",
+       .help = {.summary = "Create a new node's data directory from a snapshot",
+                .details =
+                    "For disaster recovery; needs no server. Keys deleted since the snapshot are\n"
+                    "deleted again when the new node meets a member that has those deletes. To\n"
+                    "undo a mistake in a running cluster, use slipctl snapshot revert.",
                 .examples = {"slipctl snapshot restore /backup/slip-0123456789abcdef "
                              "--data-dir /data",
                              "slipctl snapshot restore latest --data-dir new -o json"}},
        .has_raw_output = true},
       [this](Session& session) { return Run(session); });
   command.add_option("PATH", path_, "The snapshot, on this machine")->required();
-  command
-      .add_option("--data-dir", data_directory_,
-                  "Where to restore it: a directory that is empty or\nnot there")
+  command.add_option("--data-dir", data_directory_, "Destination: a new or empty directory")
       ->type_name("DIRECTORY")
       ->check(base::WhyNoValue);
 }

@@ -64,7 +64,7 @@ void SaveAction::Register(CommandLine& line, CLI::App& snapshot) {
   CLI::App& command = line.AddAction(
       snapshot,
       {.name = "save",
-       .help = {.summary = "Have a node save a snapshot on its own host",
+       .help = {.summary = "Save a snapshot on the node's own host",
                 .details = "The snapshot becomes DIR/slip-..., named by its root. Full segments "
                            "of the log are hard links.\nA node that is recovering, stale or far "
                            "behind refuses, and the next endpoint is asked.",
@@ -73,7 +73,7 @@ void SaveAction::Register(CommandLine& line, CLI::App& snapshot) {
        .timeout = kSnapshotTimeout,
        .has_raw_output = true},
       [this](Session& session) { return Run(session); });
-  command.add_option("DIR", directory_, "Where to save it, on the node's host")->required();
+  command.add_option("DIR", directory_, "Destination directory, on the node's host")->required();
   allow_behind_.AddTo(command);
 }
 

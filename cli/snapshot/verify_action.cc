@@ -74,9 +74,10 @@ void VerifyAction::Register(CommandLine& line, CLI::App& snapshot) {
   CLI::App& command = line.AddAction(
       snapshot,
       {.name = "verify",
-       .help = {.summary = "Check a snapshot, and say when and where it was made",
-                .details = "Reads all of the snapshot, needs no server and changes nothing. "
-                           "Exits with 7 if anything\ndiffers, saying what.",
+       .help = {.summary = "Verify a snapshot, and show when and where it was made",
+                .details =
+                    "Reads the whole snapshot, needs no server and changes nothing. Exits with 7\n"
+                    "if it is corrupt, and says where.",
                 .examples = {"slipctl snapshot verify /backup/slip-0123456789abcdef",
                              "slipctl snapshot verify /backup/latest -o json"}},
        .has_raw_output = true},

@@ -141,21 +141,21 @@ std::function<void(const std::string&)> NoteOfLevelAtEdge(std::ostream& error) {
 }  // namespace
 
 CommandLine::CommandLine()
-    : environment_(Environment()), app_("slipctl speaks to a Slipstream cluster.", "slipctl") {
+    : environment_(Environment()),
+      app_("slipctl is the command-line client of Slipstream.", "slipctl") {
   app_.require_subcommand(0, 1);
   app_.option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
-  app_.set_help_flag("-h,--help", "Show this text, or with a command its own");
+  app_.set_help_flag("-h,--help", "Show this help, or a command's");
   app_.set_version_flag("-V,--version", absl::StrCat("slipctl ", base::kProgramVersion),
                         "Show the version");
   app_.add_option("--endpoint", endpoint_text_,
-                  absl::StrCat("Nodes to ask, the next one if one cannot be reached\n(default ",
+                  absl::StrCat("Nodes to connect to, in failover order\n(default ",
                                kEndpointDefault, ", or $", kEndpointVariable, ")"))
       ->type_name("HOST:PORT,...")
       ->envname(std::string(kEndpointVariable))
       ->check(CheckedBy(ParseEndpoints));
   app_.add_option("--tls-dir", tls_directory_,
-                  absl::StrCat("Directory with the certificate to show, from slipctl cert\n"
-                               "(default $",
+                  absl::StrCat("Client certificate directory, from slipctl cert\n(default $",
                                kTlsDirectoryVariable, "; without one nothing is encrypted)"))
       ->type_name("DIR")
       ->envname(std::string(kTlsDirectoryVariable))
@@ -164,8 +164,8 @@ CommandLine::CommandLine()
       ->type_name("FORMAT")
       ->check(CheckedBy(ParseFormat));
   app_.add_option("--timeout", timeout_text_,
-                  "How long to wait, as 500ms, 2s or 1m\n(default 2s; serial: 5s; wait: 30s; "
-                  "count, snapshot: 10m)")
+                  "Timeout, such as 500ms, 2s or 1m\n"
+                  "(default 2s; serial: 5s; wait: 30s; count, snapshot: 10m)")
       ->type_name("DURATION")
       ->check(CheckedBy(ParseDuration));
 }
@@ -216,7 +216,7 @@ ExitCode CommandLine::Run(const std::vector<std::string>& arguments, const Strea
     // Else `put KEY VALUE --version V` would store nothing, and end as if it had.
     if (Chosen() != nullptr) {
       return ReportUsage(
-          "--version is no flag of this command; slipctl --version shows the version", streams);
+          "--version is not a flag of this command; slipctl --version shows the version", streams);
     }
     streams.out << version.what() << "\n" << std::flush;
     return ExitCode::kOk;

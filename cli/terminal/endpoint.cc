@@ -39,7 +39,7 @@ absl::Status CheckEndpoint(absl::string_view text);
 // Tells what people paste instead of an address; OK if it may be one.
 absl::Status CheckKind(absl::string_view text) {
   if (text.empty()) {
-    return WrongEndpoint(text, "is no address (is a variable unset, or a comma too many?)");
+    return WrongEndpoint(text, "is not an address (is a variable unset, or a comma too many?)");
   }
   if (const size_t scheme = text.find("://"); scheme != absl::string_view::npos) {
     const absl::string_view rest = text.substr(std::max(scheme + 3, text.rfind('@') + 1));

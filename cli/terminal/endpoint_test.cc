@@ -31,8 +31,8 @@ TEST(EndpointTest, NamesThePartThatIsWrong) {
     const char* text;
     const char* message;
   } cases[] = {
-      {"", "\"\" is no address (is a variable unset"},
-      {"a:1,", "\"\" is no address"},
+      {"", "\"\" is not an address (is a variable unset"},
+      {"a:1,", "\"\" is not an address"},
       {"a:1,b", "\"b\" has no port; write HOST:PORT, for example b:7400"},
       {"7401", "\"7401\" has no host; write HOST:PORT, for example 127.0.0.1:7401"},
       {":7400", "\":7400\" has no host"},

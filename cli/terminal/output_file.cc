@@ -52,8 +52,8 @@ absl::StatusOr<std::unique_ptr<OutputFile>> OutputFile::Create(const std::string
   struct stat existing = {};
   if (::stat(path.c_str(), &existing) == 0) {
     if (!S_ISREG(existing.st_mode)) {
-      return absl::FailedPreconditionError(
-          absl::StrCat(Named(path), " is no file; write to standard output, and that to it"));
+      return absl::FailedPreconditionError(absl::StrCat(
+          Named(path), " is not a regular file; write to standard output, and redirect that"));
     }
     if (on_existing == OnExisting::kRefuse) return ExistsError(path);
   }

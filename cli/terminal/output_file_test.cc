@@ -81,7 +81,7 @@ TEST_F(OutputFileTest, LeavesAloneWhatSomebodyElseHasWrittenMeanwhile) {
 
 TEST_F(OutputFileTest, RefusesWhatIsNoFileAndNamesWhatCannotBeWritten) {
   EXPECT_THAT(OutputFile::Create("/dev/null", OnExisting::kReplace),
-              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("is no file")));
+              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("not a regular file")));
   EXPECT_THAT(OutputFile::Create(directory_ + "/none/file", OnExisting::kRefuse),
               StatusIs(absl::StatusCode::kUnknown, HasSubstr("No such file or directory")));
 }

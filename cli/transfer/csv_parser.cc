@@ -87,7 +87,7 @@ absl::Status CsvParser::Split(absl::string_view row) {
     } else if (absl::StrContains(column, '"')) {
       return absl::InvalidArgumentError(
           absl::StrCat("has a quote within ", Quote(column),
-                       "; put all of it into quotes, and double those that it holds"));
+                       "; quote the whole field, and double the quotes inside it"));
     } else {
       row.remove_prefix(column.size());
     }
@@ -256,10 +256,10 @@ absl::Status CsvParser::CheckColumnCount(const TextLine& line) const {
   while (count > column_count_ && columns_[count - 1].empty()) --count;
   if (count > column_count_) {
     const bool is_first = row_count_ == (has_heading_ ? 2 : 1) && !layout_.columns.is_given();
-    return absl::InvalidArgumentError(absl::StrCat(
-        "has ", count, " columns, not ", column_count_,
-        is_first ? "; --key-column and --value-column choose two, and " : "; ", "what holds a ",
-        NameOf(separator_), " belongs into quotes: ", Quote(line.text)));
+    return absl::InvalidArgumentError(
+        absl::StrCat("has ", count, " columns, not ", column_count_,
+                     is_first ? "; --key-column and --value-column choose two, and " : "; ",
+                     "a field with a ", NameOf(separator_), " must be quoted: ", Quote(line.text)));
   }
   const size_t last =
       mode_ == ImportMode::kPut ? std::max(key_column_, value_column_) : key_column_;

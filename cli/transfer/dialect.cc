@@ -198,7 +198,7 @@ void JudgeFirstRow(const TextHead& head, const DialectHints& hints, Dialect& dia
         absl::StrCat("line ", FormatCount(line.number),
                      " is taken for a key, but may be a heading below a title: ",
                      Quote(absl::StripSuffix(line.text, "\r")), "; --from-line=", line.number + 1,
-                     " leaves both out, --no-heading says that it is none");
+                     " leaves both out, --no-heading keeps it as data");
     return;
   }
   if (guess == HeadingGuess::kNone) return;
@@ -212,7 +212,7 @@ void JudgeFirstRow(const TextHead& head, const DialectHints& hints, Dialect& dia
       is_heading ? " is left out as a heading: " : " is taken for a key, but may be a heading: ",
       Quote(absl::StripSuffix(line.text, "\r")),
       is_heading ? "; --no-heading takes it for a key"
-                 : "; --heading leaves it out, --no-heading says that it is none");
+                 : "; --heading leaves it out, --no-heading keeps it as data");
 }
 
 absl::StatusOr<std::optional<ImportFormat>> DetectSettingsIn(const TextHead& head,
@@ -240,10 +240,9 @@ absl::Status CheckNoJsonBelow(const std::vector<TextLine>& sample) {
       !BeginsJson(sample[1].text, ImportMode::kPut)) {
     return absl::OkStatus();
   }
-  return absl::InvalidArgumentError(absl::StrCat("line ", FormatCount(sample.front().number),
-                                                 " stands above JSON, but is none: ", Quote(first),
-                                                 "; --from-line=", sample[1].number,
-                                                 " leaves it out"));
+  return absl::InvalidArgumentError(absl::StrCat(
+      "line ", FormatCount(sample.front().number), " is not JSON, but the following lines are: ",
+      Quote(first), "; --from-line=", sample[1].number, " leaves it out"));
 }
 
 // Finds the form among those that import reads.

@@ -135,7 +135,7 @@ absl::StatusOr<PairParser::Outcome> EnvParser::TakeQuoted(absl::string_view text
   text = absl::StripAsciiWhitespace(text.substr(1));
   if (!text.empty() && text.front() != '#') {
     return absl::InvalidArgumentError(
-        absl::StrCat("has text behind its closing quote: ", Quote(text)));
+        absl::StrCat("has text after its closing quote: ", Quote(text)));
   }
   pair = {.key = key_, .value = value_};
   return Outcome::kPair;

@@ -84,7 +84,7 @@ TEST(EnvParserTest, SaysWhatIsWrong) {
   EXPECT_THAT(Parse("A=1\nB\n"), Refuses("line 2 is not NAME=VALUE"));
   EXPECT_THAT(Parse("set A=1\n"), Refuses("line 1 is not NAME=VALUE"));
   EXPECT_THAT(Parse("A=$'x #y'\n"), Refuses("line 1 has the quotes $'...' of bash"));
-  EXPECT_THAT(Parse("A='it''s'\n"), Refuses("line 1 has text behind its closing quote"));
+  EXPECT_THAT(Parse("A='it''s'\n"), Refuses("line 1 has text after its closing quote"));
   EXPECT_THAT(Parse("A=1\nB=\"2\nC=3\n"), Refuses("line 2 opens a quote that is not closed"));
   EXPECT_THAT(Parse("A=\xe4\n"), Refuses("line 1 is not UTF-8"));
 }

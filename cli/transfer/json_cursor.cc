@@ -97,7 +97,7 @@ class JsonCursor::Builder final : public Json::json_sax_t {
     // "[json.exception...] ... while parsing value - invalid literal; last read: '...'"
     absl::string_view cause = error.what();
     const size_t dash = cause.find(" - ");
-    if (dash == absl::string_view::npos) return Stop("has a number that is too great: " + shown);
+    if (dash == absl::string_view::npos) return Stop("has a number that is too large: " + shown);
     cause.remove_prefix(dash + 3);
     cause = cause.substr(0, cause.find("; last read"));
     if (!absl::StrContains(cause, "UTF-8")) {

@@ -35,7 +35,7 @@ absl::StatusOr<JsonDocument::Step> JsonDocument::StepAtTop(Pair& pair) {
   if (next == JsonCursor::kEnd) return Step::kEnd;
   const bool is_of_names = format_ == ImportFormat::kJsonObject;
   if (std::exchange(has_begun_, true) && is_of_names) {
-    return cursor_.Broken("has text behind the end of the JSON object");
+    return cursor_.Broken("has text after the end of the JSON object");
   }
   if (next == '[' && !is_of_names) {
     cursor_.Skip();
@@ -70,7 +70,7 @@ absl::StatusOr<JsonDocument::Step> JsonDocument::TakeEntry(Pair& pair) {
   ++entry_count_;
   if (next != '{') {
     return absl::InvalidArgumentError(
-        absl::StrCat("is no object with a key and a value: ", Quote(value_.text)));
+        absl::StrCat("is not an object with a key and a value: ", Quote(value_.text)));
   }
   SLIP_RETURN_IF_ERROR(entry_.Read(members_, pair));
   return Step::kPair;

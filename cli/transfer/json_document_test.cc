@@ -92,10 +92,10 @@ TEST(JsonDocumentTest, SaysWhatIsWrongAndWhere) {
   EXPECT_THAT(ReadText("{\n\"a\":1\n\"b\":2}"), Breaks("line 3 is not JSON"));
   EXPECT_THAT(ReadText("{\"a\":1,\n}"), Breaks("line 2 is not JSON: \"}\" stands where a name"));
   EXPECT_THAT(ReadText(R"([{"key":"a","value":"1"},])"), Breaks("is not JSON"));
-  EXPECT_THAT(ReadText("{\"a\":1} x"), Breaks("has text behind the end"));
+  EXPECT_THAT(ReadText("{\"a\":1} x"), Breaks("has text after the end"));
   EXPECT_THAT(ReadText("{\"a\":\"\xe4\"}"), Breaks("--encoding=windows-1252"));
-  EXPECT_THAT(ReadText("{\"a\":1e999}"), Breaks("has a number that is too great"));
-  EXPECT_THAT(ReadText("[\n\n\"a\"]"), Refuses("entry 1 (line 3) is no object"));
+  EXPECT_THAT(ReadText("{\"a\":1e999}"), Breaks("has a number that is too large"));
+  EXPECT_THAT(ReadText("[\n\n\"a\"]"), Refuses("entry 1 (line 3) is not an object"));
   EXPECT_THAT(ReadText(R"([{"key":"a","flags":0,"value":"yes"}])"), Refuses("is not base64"));
   EXPECT_THAT(ReadText(R"([{"key":"a","flags":0}])"), Refuses("has no member \"value\""));
 }

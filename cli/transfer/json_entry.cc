@@ -93,7 +93,7 @@ absl::StatusOr<uint64_t> ExpiryOf(const JsonMembers& members) {
   uint64_t expires_at_ms = 0;
   if (value == nullptr || value->kind == Kind::kNull) return expires_at_ms;
   if (value->kind != Kind::kNumber || !absl::SimpleAtoi(value->text, &expires_at_ms)) {
-    return WrongMember("expires_at_ms", "is no count of milliseconds");
+    return WrongMember("expires_at_ms", "is not a number of milliseconds");
   }
   return expires_at_ms;
 }

@@ -63,7 +63,7 @@ TEST(JsonLinesParserTest, SaysWhatIsWrong) {
        "has a member \"ttl\" that import does not know"},
       {"{\"key\":\"a\",\"value\":\"?\",\"encoding\":\"base64\"}", "is not base64"},
       {"{\"key\":\"a\",\"value\":\"1\",\"encoding\":\"hex\"}", "is neither \"utf8\" nor"},
-      {"{\"key\":\"a\",\"value\":\"1\",\"expires_at_ms\":-5}", "is no count of milliseconds"},
+      {"{\"key\":\"a\",\"value\":\"1\",\"expires_at_ms\":-5}", "not a number of milliseconds"},
   };
   for (const auto& [text, message] : cases) {
     EXPECT_THAT(Parse(text), StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr(message)))

@@ -33,7 +33,7 @@ class SlipctlTest(harness.TestCase):
         ("scan --prefix --keys-only", '"--keys-only" is the next flag'),
         ("count --prefix --output=json", '"--output=json" is the next flag'),
         ("count ++", "write -- before it"),
-        (f"put a/1 new --version {version}", "--version is no flag of this command"),
+        (f"put a/1 new --version {version}", "--version is not a flag of this command"),
         ("export --format csv -o json", "either -o json or --format csv"),
         ("import --from-line -1", "lines are counted from 1"),
         ("import --separator=", "is a variable unset?"),

@@ -236,7 +236,7 @@ class DeleteRangeTest(RangeTest):
   def test_refuses_where_nobody_can_be_asked(self):
     result = self.slipctl("delete", "--prefix", "a/")
     self.assertEqual((result.code, result.text), (USAGE, ""))
-    self.assertIn("is no terminal; --yes deletes it without a question", result.error)
+    self.assertIn("is not a terminal; --yes skips the confirmation", result.error)
     self.assertEqual(self.listed(), KEYS)
 
   def test_refuses_what_is_no_range(self):

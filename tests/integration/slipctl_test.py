@@ -174,7 +174,7 @@ class ConditionTest(SlipctlTest):
   def test_refuses_conditions_that_are_none(self):
     result = self.slipctl("put", "a", "1", "--if-version", "7")
     self.assertEqual(result.code, USAGE, result)
-    self.assertIn('--if-version: "7" is no version', result.error)
+    self.assertIn('--if-version: "7" is not a version', result.error)
     result = self.slipctl("put", "a", "1", "--if-absent", "--if-version", f"{1:016x}-{2:016x}")
     self.assertEqual(result.code, USAGE, result)
     self.assertIn("give either --if-absent or --if-version", result.error)
