@@ -7,11 +7,14 @@ connect anew. What else it takes depends on the version of gRPC:
 * A recent one stops when its last channel is closed, and the fork waits for that. Not all its
   builds have handlers for a fork.
 * An older one keeps its epoll instance when it stops. So it is kept running, and its own handlers
-  renew that instance and the threads in the child.
+  renew that instance and the threads in the child. But no channel may be left at the fork. A
+  channel keeps gRPC's event engine running, whose threads the handlers stop and do not join. A
+  thread that ends takes a spin lock of Abseil, and a child that inherits the lock held can never
+  use gRPC on a new thread.
 
 Both fail if something else in the program is using gRPC. A call would then hang, whatever its
 deadline, and might take events that are meant for the parent. So the child does not try: it looks
-whether it has the threads that gRPC had in the parent.
+whether it has the threads that gRPC had in the parent, and whether a new thread can enter gRPC.
 """
 
 import atexit
@@ -26,11 +29,13 @@ import threading
 import time
 import traceback
 import weakref
+from _thread import start_new_thread
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import NamedTuple, Protocol, TypeVar
+from typing import Any, NamedTuple, Protocol, TypeVar
 
 import grpc
+from grpc._cython import cygrpc
 
 from ._errors import Error
 from ._runtime import BACKOFF_SECONDS_MAX, ChannelClosed
@@ -39,7 +44,8 @@ _STOPS_CLEANLY = tuple(map(int, grpc.__version__.split(".")[:2])) >= (1, 67)
 _TASKS = Path("/proc/self/task")
 _MADV_WIPEONFORK = 18
 _TIMER_THREAD = "grpc_global_tim"  # The first to end when gRPC stops.
-_GRPC_THREADS = frozenset({_TIMER_THREAD, "event_engine", "lifeguard", "grpc_shutdown"})
+_GRPC_THREADS = frozenset({_TIMER_THREAD, "event_engine", "timer_manager", "lifeguard",
+                           "grpc_shutdown"})
 _AIO_THREAD = "(_poll_wrapper)"  # This one is Python's, and no handler starts it again.
 
 _CALLS_SECONDS_MAX = 2.0  # For calls to end, before they are cancelled.
@@ -64,6 +70,30 @@ class Resident(Protocol):
 R = TypeVar("R", bound=Resident)
 
 
+class _IdleChannel:
+  """Keeps the event engine of an older gRPC running from one fork to the next.
+
+  Else the engine would stop and start with the connections, and the fork handlers that run for a
+  subprocess could meet it half way.
+  """
+
+  def __init__(self) -> None:
+    # No call makes it connect. One of the public API would upset gRPC's count for gevent.
+    self._channel = cygrpc.Channel(b"unix:/dev/null", (), None)
+    self.is_open = True
+
+  def drain(self) -> bool:
+    return True
+
+  def vacate(self) -> bool:
+    self.is_open = False
+    self._channel.close(cygrpc.StatusCode.cancelled, "a fork is near")
+    return True
+
+  def belongings(self) -> object:
+    return self
+
+
 class _Thread(NamedTuple):
   name: str
   is_at_work: bool
@@ -85,7 +115,11 @@ class _Process:
     self.forking_threads: set[int] = set()
     self.has_connected = False  # Since a fork last closed all channels.
     self.turn_ends_at = 0.0  # By the monotonic clock.
-    self.keeps_grpc_running: bool = parent is not None and parent.keeps_grpc_running
+    # A completion queue, which keeps an older gRPC running without its event engine.
+    self.grpc_queue: Any = parent.grpc_queue if parent else None
+    self.idle_channel: _IdleChannel | None = None
+    self.has_started_probe = False
+    self.has_passed_probe = self.grpc_queue is None
     # The threads that gRPC runs, and those that it ran in the parent and have not been seen here.
     self.grpc_threads: set[str] = set(parent.grpc_threads) if parent else set()
     self.missing_threads: set[str] = self.grpc_threads | parent.missing_threads if parent else set()
@@ -123,14 +157,22 @@ def admit(open_channel: Callable[[], R]) -> R:
   with process.mutex:
     if process.forking_threads:
       raise ChannelClosed
-    if not _STOPS_CLEANLY and not process.keeps_grpc_running:
-      _keep_for_ever(grpc.insecure_channel("unix:/dev/null"))  # No call makes it connect.
-      process.keeps_grpc_running = True
+    if not _STOPS_CLEANLY:
+      _keep_grpc_running(process)
     channel = open_channel()
     process.residents.add(channel)
     process.has_connected = True
     process.grpc_threads.add(_TIMER_THREAD)
     return channel
+
+
+def _keep_grpc_running(process: _Process) -> None:
+  if process.grpc_queue is None:
+    process.grpc_queue = cygrpc.CompletionQueue()
+    _keep_for_ever(process.grpc_queue)
+  if process.idle_channel is None or not process.idle_channel.is_open:
+    process.idle_channel = _IdleChannel()
+    process.residents.add(process.idle_channel)
 
 
 def _process() -> _Process:
@@ -148,12 +190,35 @@ def _process() -> _Process:
 
 def _check_threads(process: _Process) -> None:
   # A new thread takes its name only when it first runs.
-  if not _wait(lambda: process.missing_threads <= _grpc_threads().keys(), process.patience):
+  if not (_wait(lambda: process.missing_threads <= _grpc_threads().keys(), process.patience)
+          and _can_enter_grpc(process)):
     process.patience = 0
     raise Error("FORKED", "FAILED_PRECONDITION",
                 "gRPC was in use when this process was forked, and cannot run in it. Fork before "
                 "gRPC is used, or start the process by another method, such as spawn")
   process.missing_threads = set()
+
+
+def _can_enter_grpc(process: _Process) -> bool:
+  """Returns whether a new thread gets through a mutex of gRPC.
+
+  The probe releases the GIL. To open a channel does not, so that would hang the whole process.
+  """
+
+  def probe() -> None:
+    process.grpc_queue.shutdown()  # It may be repeated, and gRPC keeps running.
+    process.has_passed_probe = True
+
+  with process.mutex:
+    if not process.has_passed_probe and not process.has_started_probe:
+      monkey = sys.modules.get("gevent.monkey")
+      start = monkey.get_original("_thread", "start_new_thread") if monkey else start_new_thread
+      try:
+        start(probe, ())
+      except RuntimeError:  # No thread is to be had, as in an exit handler of Python 3.12.
+        return True
+      process.has_started_probe = True
+  return _wait(lambda: process.has_passed_probe, process.patience)
 
 
 def _prepare() -> None:
@@ -187,7 +252,8 @@ def _await_rest() -> None:
     gc.collect()  # grpc.aio polls for as long as any of its calls exists, even as garbage.
   if not _STOPS_CLEANLY:
     # The timer of a failed connection outlives its channel. If it fires during gRPC's handlers,
-    # they and its callback wait for each other for ever. Nothing shows whether there is one.
+    # they and its callback wait for each other for ever. The event engine stops after the last
+    # timer. By then the threads that have served the closed channels have ended too.
     time.sleep(1.3 * BACKOFF_SECONDS_MAX)
     _wait(lambda: not any(_grpc_threads().values()), _REACTION_SECONDS_MAX)
   elif _wait(lambda: _TIMER_THREAD not in _grpc_threads(), _REACTION_SECONDS_MAX):

@@ -45,6 +45,14 @@ def socket_names():
     return {name for name in map(os.readlink, descriptors) if name.startswith("socket:")}
 
 
+def thread_names() -> list[str]:
+  names = []
+  for task in os.listdir("/proc/self/task"):
+    with open(f"/proc/self/task/{task}/comm") as name:
+      names.append(name.read().strip())
+  return names
+
+
 def test_a_client_that_was_used_serves_child_grandchild_and_parent():
   use_each_kind_of_call()
 
@@ -87,6 +95,43 @@ def test_the_threads_of_the_parent_lose_no_increment_event_or_lock():
     counting.result()
     db.put("last", "v")
     check.assertEqual(waiting.result().value, b"v")
+
+
+def test_grpc_has_no_thread_at_a_fork_that_its_handlers_would_not_join():
+  """Such a thread ends during the fork, and leaves one child in thousands a lock that is held."""
+
+  def child():
+    # The handlers start in the child what they have stopped in the parent.
+    while (names := thread_names()).count(own_name) > 1:
+      os.sched_yield()  # A new thread takes its name only when it first runs.
+    check.assertFalse({"event_engine", "timer_manager"}.intersection(names), names)
+
+  own_name, = thread_names()
+  for _ in range(2):
+    with db.lock("job", ttl=SECONDS_MAX), db.watch("last"):
+      use_each_kind_of_call()
+      process = multiprocessing.get_context("fork").Process(target=child)
+      process.start()
+      process.join()
+      check.assertEqual(process.exitcode, 0)
+
+
+def test_a_child_is_told_at_once_if_no_new_thread_can_enter_grpc():
+  db.get("k")
+  process = slipstream_kv._fork._process()
+  if process.grpc_queue is None:
+    return  # A recent gRPC has stopped before the fork.
+
+  class QueueBehindHeldLock:
+    shutdown = threading.Event().wait
+
+  def child():
+    for _ in range(2):
+      check.assertRaisesRegex(slipstream_kv.Error, "FORKED", db.get, "k")
+
+  process.grpc_queue = QueueBehindHeldLock
+  in_child(child)
+  use_each_kind_of_call()
 
 
 def test_a_lock_outlasts_a_row_of_forks_that_is_longer_than_its_ttl():
