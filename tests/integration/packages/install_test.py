@@ -1,4 +1,4 @@
-"""An operator follows docs/operating.md on hosts with a bare Debian: with each form of package."""
+"""An operator follows the manual on hosts with a bare Debian: with each form of package."""
 
 import json
 import re
@@ -67,7 +67,8 @@ class Story:
     self.assertCountEqual([node["name"][:2] for node in nodes], names)
 
   def start(self):
-    certificates, self.settings, self.restart, first_key = examples("operating", "Start")
+    certificates, self.settings, self.restart, first_key = examples("guides/cluster",
+                                                                    "Start the cluster")
     self.desk.shell(certificates)
     for host in self.hosts:
       self.join(host, self.settings)
@@ -171,7 +172,7 @@ class DebianTest(Story, unittest.TestCase):
     self.run_a_cluster()
     host = self.hosts[1]
     self.go_back_to("0.1.0", host)
-    self.upgrade(examples("operating", "Upgrade")[0])
+    self.upgrade(examples("upgrades", "Upgrade a cluster")[0])
     self.assertEqual(host.shell("dpkg-query --show --showformat='${Version} ' slipstream slipctl"),
                      f"{VERSION} {VERSION} ")
     self.remove_and_install_again(host, install)
@@ -204,7 +205,7 @@ class ArchiveTest(Story, unittest.TestCase):
 
   def test_from_installation_to_upgrade(self):
     self.run_a_cluster()
-    self.upgrade(examples("operating", "Upgrade")[1])
+    self.upgrade(examples("upgrades", "Upgrade a cluster")[1])
     self.renew_an_edge()
 
   def renew_an_edge(self):
