@@ -4,6 +4,8 @@ import re
 from pathlib import Path
 from typing import List, NamedTuple
 
+# Bazel runs a link to this file; the pages are in the tree that the link leads to.
+_DOCS = Path(__file__).resolve().parents[2] / "docs"
 _EXAMPLE = re.compile(r"(.*?)```(\w+)\n(.*?)```", re.DOTALL)
 _PLACE = re.compile(r"\b[Oo]n (your machine|each host(?: but `\w+`)?|`\w+`)")
 
@@ -22,7 +24,7 @@ class Step(NamedTuple):
 
 
 def _sections(page: str) -> dict:
-  _, *parts = re.split(r"(?m)^## (.*)\n", Path(f"docs/{page}.md").read_text("utf-8"))
+  _, *parts = re.split(r"(?m)^## (.*)\n", (_DOCS / f"{page}.md").read_text("utf-8"))
   return dict(zip(parts[::2], parts[1::2]))
 
 

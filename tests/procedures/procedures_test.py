@@ -32,8 +32,8 @@ SNAPSHOT_OF_THE_PAGE = "backups/slip-20260131T120000Z-0123456789abcdef"
 
 # In the order in which they are gone through, each with the method of ProceduresTest that does so.
 PROCEDURES = {
-    ("operating", "Start"): "start",
-    ("operating", "Look"): "look",
+    ("guides/cluster", "Start the cluster"): "start",
+    ("operating", "Check the cluster"): "look",
     ("security", "Renew a certificate"): "renew",
     ("security", "Revoke a client"): "revoke_a_client",
     ("security", "Revoke a member"): "revoke_a_member",
@@ -42,6 +42,7 @@ PROCEDURES = {
     ("operating", "Add a node"): "add_a_node",
     ("operating", "Remove a node"): "remove_a_node",
     ("backups", "Fetch a backup"): "fetch_a_backup",
+    ("backups", "Copy a backup to S3"): "copy_to_s3",
     ("backups", "Look into a backup"): "look_into_the_backup",
     ("backups", "Undo a mistake"): "undo_a_mistake",
     ("backups", "Restore a lost cluster"): "restore",
@@ -52,9 +53,9 @@ PROCEDURES = {
 }
 TYPED_ELSEWHERE = {
     # tests/integration/packages/install_test.py
-    ("operating", "Install"), ("operating", "Upgrade"), ("backups", "Fetch one every day"),
+    ("operating", "Install"), ("backups", "Fetch one every day"),
     # tests/security/page_test.py
-    ("security", "Three nodes with certificates"), ("security", "The status page in a browser"),
+    ("security", "Make certificates"), ("security", "The status page in a browser"),
     ("security", "Clients in other languages"),
 }
 
@@ -84,6 +85,7 @@ class ProceduresTest(harness.TestCase):
   def test_no_example_of_the_pages_is_left_out(self):
     sections = {(page, heading) for page in ("operating", "security", "backups")
                 for heading in manual.headings_with_examples(page)}
+    sections.add(("guides/cluster", "Start the cluster"))
     self.assertEqual(sections, PROCEDURES.keys() | TYPED_ELSEWHERE)
 
   # What the operator does.
@@ -261,6 +263,11 @@ class ProceduresTest(harness.TestCase):
       self.follow(save)
     _, self.snapshot = sorted((self.site.home / "backups").glob("slip-*"))
     self.assertIn(self.snapshot.name, listed)
+
+  def copy_to_s3(self, there_and_back):
+    # The folder "s3:/BUCKET" stands in for the bucket.
+    aws = 'mkdir -p s3:/BUCKET; aws() { cp -r "$3" "$4"; }\n'
+    self.follow(there_and_back._replace(text=aws + there_and_back.text))
 
   def with_the_backup(self, step: manual.Step) -> manual.Step:
     return step._replace(text=step.text.replace(SNAPSHOT_OF_THE_PAGE, str(self.snapshot)))

@@ -50,7 +50,10 @@ make_server("127.0.0.1", int(os.environ["PORT"]), get_wsgi_application()).serve_
 
 
 def recipe(heading: str, language: str, index: int = 0) -> str:
-  examples = page.examples("docs/recipes.md", heading)
+  sessions = {"python": ("docs/sessions.md", "Django"),
+              "js": ("docs/guides/sessions.md", "Run the application")}
+  place = sessions[language] if heading == "Sessions" else ("docs/recipes.md", heading)
+  examples = page.examples(*place)
   return [text for its_language, text in examples if its_language == language][index]
 
 

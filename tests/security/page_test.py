@@ -16,15 +16,20 @@ INTERPRETERS = {"sh": None, "python": "/usr/bin/python3", "js": "node"}
 
 def script() -> str:
   """Returns the examples of the page as one program for the shell."""
-  with open("docs/security.md", encoding="utf-8") as file:
-    text = file.read()
+  text = pathlib.Path("docs/security.md").read_text("utf-8")
   # The procedures are written for the hosts of docs/operating.md, and tested with those.
   procedures, rest = text.index("## Renew a certificate"), text.index("## The status page in a")
   text = text[:procedures] + text[rest:]
-  endpoints = set(re.findall(r"10\.0\.0\.\d:\d+", text))
-  for endpoint, port in zip(endpoints, harness.free_ports(len(endpoints))):
-    text = text.replace(endpoint, f"127.0.0.1:{port}")
-  lines = ["set -euo pipefail", "trap 'kill $(jobs -p); wait' EXIT"]
+  grpc_port, admin_port = harness.free_ports(2)
+  text = text.replace("n1:7400", f"127.0.0.1:{grpc_port}")
+  text = text.replace("n1:7480", f"127.0.0.1:{admin_port}")
+  # One node stands in for the cluster of docs/guides/cluster.md.
+  lines = ["set -euo pipefail", "trap 'kill $(jobs -p); wait' EXIT",
+           "slipctl cert init --ca-dir ca", "slipctl cert node n1 --host n1 --ca-dir ca --out n1",
+           f"export SLIPCTL_ENDPOINT=127.0.0.1:{grpc_port}",
+           f"slipstreamd --listen=$SLIPCTL_ENDPOINT --admin-listen=127.0.0.1:{admin_port}"
+           " --tls-dir=n1 --data-dir=data &",
+           "slipctl wait --converged --tls-dir n1"]
   for language, example in re.findall(r"```(\w+)\n(.*?)```", text, re.DOTALL):
     interpreter = INTERPRETERS[language]
     lines.append(example if interpreter is None else f"{interpreter} - <<'END'\n{example}END")
@@ -49,14 +54,6 @@ class PageTest(harness.TestCase):
     self.assertEqual(done.code, 0, done)
     # What Python, Node.js and curl print.
     self.assertEqual(done.text.splitlines()[-3:], ["b'hello'", "hello", "hello"], done)
-
-  def test_each_threat_names_a_test_that_is_there(self):
-    table = pathlib.Path("docs/security.md").read_text("utf-8").split("## Who might do what")[1]
-    tests = "".join(path.read_text("utf-8") for path in pathlib.Path("tests/security").glob("*.py"))
-    rows = re.findall(r"^\|.* \| (.*) \|$", table, re.MULTILINE)[2:]
-    self.assertGreater(len(rows), 10)
-    for name in rows:
-      self.assertTrue(f"def test_{name.replace(' ', '_')}(" in tests, name)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 // Tolerance: whether the faults of a run are still within what level SERIAL promises to bear.
 //
 // They are not once an old copy or a clone of a disk is put in, as it may vote before anybody
-// notices: "Where it ends" in docs/members.md. Nor are they once half of the nodes have lost writes
+// notices: "Limitations" in docs/members.md. Nor are they once half of the nodes have lost writes
 // at one time, by an empty or a damaged disk. A node has made up for that when it is ready again.
 // What has happened before is judged all the same.
 #ifndef SLIPSTREAM_TESTS_SIM_CHECKERS_TOLERANCE_H_
