@@ -24,6 +24,9 @@ class Proxy(grpc.GenericRpcHandler):
     # For a method, the reason with which its calls are refused before they reach the node. With
     # a method and a number from 1, it is for that call alone.
     self.refusals = {}
+    # The code of a refusal, and whether its reason comes with it.
+    self.refusal_code = grpc.StatusCode.UNAVAILABLE
+    self.sends_reason = True
     # If it is set, a refusal waits until its call has so many seconds left.
     self.refusal_margin = None
     self.stopped = threading.Event()
@@ -51,8 +54,9 @@ class Proxy(grpc.GenericRpcHandler):
       if reason := self.refusals.get(method) or self.refusals.get((method, self.calls[method])):
         if self.refusal_margin is not None:
           self.stopped.wait(context.time_remaining() - self.refusal_margin)
-        context.set_trailing_metadata([("slipstream-reason", reason)])
-        context.abort(grpc.StatusCode.UNAVAILABLE, "the call is refused")
+        if self.sends_reason:
+          context.set_trailing_metadata([("slipstream-reason", reason)])
+        context.abort(self.refusal_code, "the call is refused")
       loses = self.answers_to_lose[method] > 0
       self.answers_to_lose[method] -= loses
       call = self._channel.stream_stream(path)(requests)

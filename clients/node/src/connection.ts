@@ -58,7 +58,7 @@ export class Failure implements ErrorFacts {
     // A level that a node does not know is a wrong field to it.
     const isOld =
       code === grpc.status.UNIMPLEMENTED ||
-      (reason === "MESSAGE_INVALID" && detail.startsWith("level"));
+      (reason === "MESSAGE_INVALID" && detail.startsWith("level:"));
     this.reason = isOld ? "SERVER_OLD" : reason || this.code;
     this.isAnswer = reason !== "";
     this.isUnsent = code === grpc.status.UNAVAILABLE && UNSENT.test(detail);
