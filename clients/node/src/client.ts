@@ -7,6 +7,7 @@ import { hasReason, instead } from "./errors";
 import { Failover } from "./failover";
 import { ListDetail } from "./generated/slipstream/v1/ListDetail";
 import { Lock, type LockOptions } from "./lock";
+import { checkOptions, type Names } from "./options";
 import { checkDuration } from "./time";
 import { TlsDirectory } from "./tls";
 import { mergeTokens } from "./token";
@@ -60,6 +61,32 @@ export interface ScanOptions {
   signal?: AbortSignal;
 }
 
+const CALL_OPTIONS: Names<CallOptions> = { level: true, timeoutMs: true };
+const CLIENT_OPTIONS: Names<ClientOptions> = { ...CALL_OPTIONS, tlsDir: true, sessionToken: true };
+const WRITE_OPTIONS: Names<WriteOptions> = { ...CALL_OPTIONS, ttlMs: true };
+const INCR_OPTIONS: Names<IncrOptions> = { ...WRITE_OPTIONS, by: true, mustExist: true };
+const LOCK_OPTIONS: Names<LockOptions> = { ttlMs: true, waitMs: true, signal: true };
+const SCAN_OPTIONS: Names<ScanOptions> = {
+  prefix: true,
+  start: true,
+  end: true,
+  reverse: true,
+  keysOnly: true,
+  timeoutMs: true,
+  signal: true,
+};
+const WATCH_OPTIONS: Names<WatchOptions> = {
+  key: true,
+  prefix: true,
+  present: true,
+  expiry: true,
+  progress: true,
+  token: true,
+  known: true,
+  timeoutMs: true,
+  signal: true,
+};
+
 type Unary = "Get" | "MultiGet" | "Put" | "Delete" | "Transact" | "Increment" | "Touch";
 
 /** An attempt that is given the session token, and hands on the token of each answer. */
@@ -80,7 +107,12 @@ export class Client {
   readonly #usesToken: boolean;
 
   /** Takes HOST:PORT or unix:PATH of nodes, also in one text with commas. Connects at a call. */
-  constructor(endpoints: string | readonly string[], options: ClientOptions = {}) {
+  constructor(
+    endpoints: string | readonly string[],
+    options: ClientOptions = {},
+    ...surplus: never[]
+  ) {
+    checkOptions("Client", options, CLIENT_OPTIONS, surplus);
     const { tlsDir, level, timeoutMs = TIMEOUT_MS, sessionToken = true } = options;
     const list = typeof endpoints === "string" ? endpoints.split(",") : endpoints;
     const unique = [...new Set(list.map((endpoint) => endpoint.trim()))];
@@ -104,7 +136,8 @@ export class Client {
   }
 
   /** Returns null if the key is absent, deleted or expired. */
-  async get(key: Bytes, options: CallOptions = {}): Promise<Item | null> {
+  async get(key: Bytes, options: CallOptions = {}, ...surplus: never[]): Promise<Item | null> {
+    checkOptions("get", options, CALL_OPTIONS, surplus);
     const request = { key: wire.toBytes(key), level: this.#levelOf(options) };
     try {
       return wire.itemOf(request.key, await this.#unary("Get", request, "read", options));
@@ -114,7 +147,12 @@ export class Client {
   }
 
   /** Returns what `get` would for each of any number of keys, in their order. */
-  async getMany(keys: readonly Bytes[], options: CallOptions = {}): Promise<(Item | null)[]> {
+  async getMany(
+    keys: readonly Bytes[],
+    options: CallOptions = {},
+    ...surplus: never[]
+  ): Promise<(Item | null)[]> {
+    checkOptions("getMany", options, CALL_OPTIONS, surplus);
     const all = keys.map(wire.toBytes);
     const level = this.#levelOf(options);
     const items: (Item | null)[] = [];
@@ -129,7 +167,13 @@ export class Client {
     return items;
   }
 
-  async put(key: Bytes, value: Bytes, options: WriteOptions = {}): Promise<Version> {
+  async put(
+    key: Bytes,
+    value: Bytes,
+    options: WriteOptions = {},
+    ...surplus: never[]
+  ): Promise<Version> {
+    checkOptions("put", options, WRITE_OPTIONS, surplus);
     const request = {
       key: wire.toBytes(key),
       value: wire.toBytes(value),
@@ -141,14 +185,21 @@ export class Client {
   }
 
   /** Deletes a key, whether or not it is there. */
-  async delete(key: Bytes, options: CallOptions = {}): Promise<Version> {
+  async delete(key: Bytes, options: CallOptions = {}, ...surplus: never[]): Promise<Version> {
+    checkOptions("delete", options, CALL_OPTIONS, surplus);
     const request = { key: wire.toBytes(key), level: this.#levelOf(options) };
     const response = await this.#unary("Delete", request, this.#writeKind(options), options);
     return wire.versionOf(response.version);
   }
 
   /** Gives a key a new time to live, or with null none. Returns false if the key is absent. */
-  async touch(key: Bytes, ttlMs: number | null, options: CallOptions = {}): Promise<boolean> {
+  async touch(
+    key: Bytes,
+    ttlMs: number | null,
+    options: CallOptions = {},
+    ...surplus: never[]
+  ): Promise<boolean> {
+    checkOptions("touch", options, CALL_OPTIONS, surplus);
     if (ttlMs === undefined) throw new TypeError("ttlMs is a number, or null for ever");
     const ttl = wire.toTtl(ttlMs ?? undefined);
     const request = { key: wire.toBytes(key), ttl, level: this.#levelOf(options) };
@@ -160,7 +211,12 @@ export class Client {
    * Puts any number of pairs through the pipeline, and returns how many. The timeout is for each
    * part of up to 4,000 pairs. After an error, some of the pairs may have been written.
    */
-  async putMany(pairs: ByKey<Bytes> | Pairs, options: WriteOptions = {}): Promise<number> {
+  async putMany(
+    pairs: ByKey<Bytes> | Pairs,
+    options: WriteOptions = {},
+    ...surplus: never[]
+  ): Promise<number> {
+    checkOptions("putMany", options, WRITE_OPTIONS, surplus);
     const level = this.#levelOf(options);
     const source = Symbol.asyncIterator in pairs ? pairs : wire.pairsOf(pairs);
     let count = 0;
@@ -179,7 +235,12 @@ export class Client {
   }
 
   /** Deletes the keys that begin with a prefix, and returns how many. An error may leave some. */
-  async deletePrefix(prefix: Bytes, options: CallOptions = {}): Promise<number> {
+  async deletePrefix(
+    prefix: Bytes,
+    options: CallOptions = {},
+    ...surplus: never[]
+  ): Promise<number> {
+    checkOptions("deletePrefix", options, CALL_OPTIONS, surplus);
     const request = { range: { prefix: wire.toBytes(prefix) }, level: this.#levelOf(options) };
     let count = 0;
     await this.#call("repeatable", options, async (connection, limit, token, keep) => {
@@ -202,7 +263,9 @@ export class Client {
     expect: ByKey<Expected>,
     write: ByKey<Bytes | null>,
     options: WriteOptions = {},
+    ...surplus: never[]
   ): Promise<Version[]> {
+    checkOptions("transact", options, WRITE_OPTIONS, surplus);
     const request = this.#transaction(expect, write, options);
     let kind: Kind = request.preconditions.length > 0 ? "once" : this.#writeKind(options);
     if (request.operations.length === 0) kind = "read";
@@ -218,7 +281,9 @@ export class Client {
     expected: Expected,
     value: Bytes | null,
     options: WriteOptions = {},
+    ...surplus: never[]
   ): Promise<Version | null> {
+    checkOptions("compareAndSet", options, WRITE_OPTIONS, surplus);
     return this.#swap("once", key, expected, value, options);
   }
 
@@ -226,7 +291,8 @@ export class Client {
    * Adds to a decimal number, and returns the sum. An absent key counts as 0, and only then does
    * `ttlMs` apply. The level is serial unless `options` name another.
    */
-  async incr(key: Bytes, options: IncrOptions = {}): Promise<bigint> {
+  async incr(key: Bytes, options: IncrOptions = {}, ...surplus: never[]): Promise<bigint> {
+    checkOptions("incr", options, INCR_OPTIONS, surplus);
     const request = {
       key: wire.toBytes(key),
       by: wire.toInt64(options.by ?? 1),
@@ -241,8 +307,8 @@ export class Client {
    * Yields the live keys in byte order. It reads the copy of one node, whatever the level, and adds
    * nothing to the session token.
    */
-  async *scan(options: ScanOptions = {}): AsyncGenerator<Item, void> {
-    checkOptions(options);
+  async *scan(options: ScanOptions = {}, ...surplus: never[]): AsyncGenerator<Item, void> {
+    checkOptions("scan", options, SCAN_OPTIONS, surplus);
     const { prefix = "", start = "", end = "", reverse, keysOnly, signal } = options;
     const request: wire.Request<"List"> = {
       range: { prefix: wire.toBytes(prefix), from: wire.toBytes(start), to: wire.toBytes(end) },
@@ -269,13 +335,14 @@ export class Client {
   }
 
   /** Begins to watch at once. If its node fails, the watch goes on at another. */
-  watch(options: WatchOptions = {}): Watch {
-    checkOptions(options);
+  watch(options: WatchOptions = {}, ...surplus: never[]): Watch {
+    checkOptions("watch", options, WATCH_OPTIONS, surplus);
     return new Watch(this.#failover, this.#timeoutOf(options), options);
   }
 
   /** Waits for the lock whose key is `name`, and holds it until it is released or lost. */
-  async lock(name: Bytes, options: LockOptions = {}): Promise<Lock> {
+  async lock(name: Bytes, options: LockOptions = {}, ...surplus: never[]): Promise<Lock> {
+    checkOptions("lock", options, LOCK_OPTIONS, surplus);
     const key = wire.toBytes(name);
     return Lock.acquire(
       {
@@ -292,7 +359,9 @@ export class Client {
     name: Bytes,
     work: (lock: Lock) => T | Promise<T>,
     options: LockOptions = {},
+    ...surplus: never[]
   ): Promise<T> {
+    checkOptions("withLock", options, LOCK_OPTIONS, surplus);
     const lock = await this.lock(name, options);
     let result: T;
     try {
@@ -373,12 +442,5 @@ export class Client {
   /** Done twice, a serial write could undo one that another client has made in between. */
   #writeKind({ level }: CallOptions): Kind {
     return (level ?? this.#level) === "serial" ? "once" : "repeatable";
-  }
-}
-
-/** A prefix in place of the options would select all keys. */
-function checkOptions(options: object): void {
-  if (typeof options !== "object" || options instanceof Uint8Array) {
-    throw new TypeError("name the keys in an object, such as { prefix }");
   }
 }

@@ -1,9 +1,18 @@
 // A store for express-session: docs/sessions.md. The rules of sessions are in sessions.ts.
 
 import { type SessionData, Store } from "express-session";
+import { checkOptions, type Names } from "./options";
 import { type Session, type SessionOptions, Sessions } from "./sessions";
 
 export interface StoreOptions extends SessionOptions {}
+
+const STORE_OPTIONS: Names<StoreOptions> = {
+  tlsDir: true,
+  timeoutMs: true,
+  prefix: true,
+  maxAgeMs: true,
+  level: true,
+};
 
 type Callback<T> = (error: unknown, result?: T) => void;
 
@@ -21,8 +30,13 @@ export class SlipstreamStore extends Store {
   /** By the data of each request. */
   readonly #origins = new WeakMap<SessionData, Origin>();
 
-  constructor(endpoints: string | readonly string[], options: StoreOptions = {}) {
+  constructor(
+    endpoints: string | readonly string[],
+    options: StoreOptions = {},
+    ...surplus: never[]
+  ) {
     super();
+    checkOptions("SlipstreamStore", options, STORE_OPTIONS, surplus);
     this.#sessions = new Sessions(endpoints, options);
   }
 

@@ -67,6 +67,78 @@ test("a wrong argument is refused, and not taken for something else", async () =
   assert.deepEqual(await db.get("wrong/kept"), before);
 });
 
+/** For each method, its arguments before the options. */
+const ARGUMENTS = {
+  compareAndSet: ["options/a", null, null],
+  delete: ["options/a"],
+  deletePrefix: ["options/"],
+  get: ["options/a"],
+  getMany: [["options/a"]],
+  incr: ["options/n"],
+  lock: ["options/lock"],
+  put: ["options/a", ""],
+  putMany: [{ "options/a": "" }],
+  scan: [],
+  touch: ["options/a", null],
+  transact: [{}, { "options/a": "" }],
+  watch: [],
+  withLock: ["options/lock", () => {}],
+};
+
+/** Calls a method or a constructor by its name, and ends what that has begun. */
+async function callWith(name, ...options) {
+  const type = { Client, ...require("slipstream-kv/express") }[name];
+  if (type) return new type(ENDPOINT, ...options).close();
+  const result = await db[name](...ARGUMENTS[name], ...options);
+  await (result?.release ?? result?.close ?? result?.next)?.call(result);
+}
+
+test("each call warns once of an option or an argument that it does not know", async (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const warningsOf = async (...call) => {
+    const before = mock.calls.length;
+    await callWith(...call);
+    await callWith(...call);
+    return mock.calls.slice(before).map(({ arguments: [message] }) => message.split(":")[0]);
+  };
+  const methods = Object.getOwnPropertyNames(Client.prototype).filter(
+    (name) => !["constructor", "close"].includes(name),
+  );
+  for (const name of [...methods, "Client", "SlipstreamStore"]) {
+    assert.deepEqual(await warningsOf(name, { unset: undefined }, undefined), []);
+    assert.deepEqual(await warningsOf(name, { [`of_${name}`]: 1 }), [
+      `${name} ignores the option of_${name}`,
+    ]);
+    assert.deepEqual(await warningsOf(name, {}, 60), [
+      `${name} ignores the arguments behind its options`,
+    ]);
+  }
+  assert.deepEqual(await warningsOf("get", { ttlMs: 1 }), ["get ignores the option ttlMs"]);
+  assert.deepEqual(await warningsOf("incr", 5), ["incr ignores an argument"]);
+  assert.deepEqual(await warningsOf("put", new Date()), ["put ignores an argument"]);
+});
+
+test("another library's name for an option is refused, and the right one named", async () => {
+  await db.deletePrefix("options/");
+  for (const [call, name, right] of [
+    ["put", "ttl", "ttlMs"],
+    ["put", "TTL", "ttlMs"],
+    ["get", "timeout", "timeoutMs"],
+    ["incr", "must_exist", "mustExist"],
+    ["scan", "keys_only", "keysOnly"],
+    ["withLock", "wait", "waitMs"],
+    ["Client", "tls_dir", "tlsDir"],
+    ["Client", "session_token", "sessionToken"],
+    ["Client", "NoSessionToken", "sessionToken"],
+    ["SlipstreamStore", "max_age", "maxAgeMs"],
+    ["SlipstreamStore", "session_level", "level"],
+  ]) {
+    const message = new RegExp(`^${call} has no option ${name}: use ${right}`);
+    await assert.rejects(callWith(call, { [name]: 1 }), { name: "TypeError", message });
+  }
+  assert.deepEqual(await keysOf("options/"), []);
+});
+
 test("an attempt to connect that gets no answer is made anew", { timeout: 50_000 }, async (t) => {
   const [host, port] = ENDPOINT.split(":");
   const sockets = [];
