@@ -162,6 +162,24 @@ class RoutineTest(scenario.TestCase):
       self.client(SimpleNamespace(endpoint=f"unix:{path}"), **options).put(key="k", value=value)
       self.assertEqual(node.get(b"k").value.decode(), value)
 
+  def test_a_name_in_the_hosts_file_needs_no_name_server(self):
+    import socket
+    node = self.start_node()
+    db = self.client(node)  # First, as npm asks for names while it packs the driver's library.
+    # The test has a network and mounts of its own.
+    name_server = self.enterContext(socket.socket(socket.AF_INET, socket.SOCK_DGRAM))
+    name_server.bind(("127.0.0.1", 53))
+    for name, text in (("hosts", "127.0.0.1 n1\n"), ("resolv.conf", "nameserver 127.0.0.1\n")):
+      Path(self.path(name)).write_text(text)
+      subprocess.run(["mount", "--bind", self.path(name), f"/etc/{name}"], check=True)
+      self.addCleanup(subprocess.run, ["umount", "--lazy", f"/etc/{name}"], check=True)
+    db.open(endpoints=[node.endpoint.replace("127.0.0.1", "n1")], timeout=SECONDS_MAX)
+    db.put(key="k", value="v")
+    node.kill()
+    node.start()
+    self.assertEqual(db.value_of("k"), "v")
+    self.assertRaises(BlockingIOError, name_server.recv, 512, socket.MSG_DONTWAIT)
+
   def test_connections_that_age_out_fail_no_call_watch_or_lock(self):
     node, other = self.start_node("--connection-age-max=1s"), self.start_node(name="other")
     db = self.client(node, other)

@@ -117,6 +117,33 @@ class LibraryTest(nodes.TestCase):
       self.db.get("k")
     harness.wait_until(lambda: descriptor_count() <= before + 1, SECONDS_MAX, "they are closed")
 
+  def test_a_name_is_looked_up_again_and_its_connection_kept_if_that_fails(self):
+    port = self.node.endpoint.rpartition(":")[2]
+    db = self.enterContext(slipstream_kv.Client(f"kv.test:{port}", timeout=SECONDS_MAX))
+    clock = self.enterContext(mock.patch("slipstream_kv._connections.time")).monotonic
+    look_up = self.enterContext(mock.patch("slipstream_kv._blocking.BlockingRuntime.resolve"))
+    look_up.side_effect = [["127.0.0.1"], OSError(), ["127.0.0.1"]]
+    for clock.return_value, count in ((0, 1), (9, 1), (10, 2), (19, 2), (20, 3)):
+      self.assertIsNone(db.get("k"))
+      self.assertEqual(look_up.call_count, count)
+    clock.return_value, look_up.side_effect, look_up.return_value = 30, None, ["127.0.0.2"]
+    self.assertRaises(slipstream_kv.Unavailable, db.get, "k", timeout=0.5)
+
+  def test_no_call_takes_an_argument_that_it_does_not_know(self):
+    for client in (slipstream_kv.Client, slipstream_kv.AsyncClient):
+      for name, method in inspect.getmembers(client, inspect.isfunction):
+        if name == "__init__" or not name.startswith("_"):
+          kinds = {parameter.kind for parameter in inspect.signature(method).parameters.values()}
+          self.assertFalse(kinds & {inspect.Parameter.VAR_KEYWORD,
+                                    inspect.Parameter.VAR_POSITIONAL}, name)
+    self.assertRaisesRegex(TypeError, "ttlMs", self.db.put, "k", "v", ttlMs=60_000)
+
+  def test_it_warns_of_parameters_in_an_endpoint(self):
+    with self.assertWarnsRegex(UserWarning, "level=quorum") as warned:
+      db = self.enterContext(slipstream_kv.Client(f"{self.node.endpoint}?level=quorum"))
+    self.assertEqual(os.path.basename(warned.filename), os.path.basename(__file__))
+    self.assertIsNone(db.get("k", timeout=SECONDS_MAX))
+
   def test_an_error_can_be_sent_to_another_process(self):
     with self.assertRaises(slipstream_kv.Error) as raised:
       self.db.get("")

@@ -2,6 +2,7 @@
 
 import functools
 import os
+import warnings
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
 from pathlib import Path
 from typing import Any
@@ -34,6 +35,10 @@ class Calls:
     names = [endpoint.strip() for endpoint in given]
     if not names or not all(names):
       raise ValueError(f"endpoints are one or more HOST:PORT, not {endpoints!r}")
+    for name in names:
+      if "?" in name:  # gRPC takes an endpoint for a URL, and drops its query.
+        warnings.warn(f"the parameters of the endpoint {name!r} are ignored: give options as "
+                      "arguments of the client", stacklevel=3)
     self._level = to_level(level)
     self._timeout = positive("timeout", timeout)
     self._token = SessionToken(is_kept=session_token)

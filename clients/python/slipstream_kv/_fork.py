@@ -149,14 +149,19 @@ def mutex() -> contextlib.AbstractContextManager[object]:
   return _process().mutex
 
 
+def refuse_during_fork() -> None:
+  """Raises ChannelClosed while a fork is being prepared."""
+  if _process().forking_threads:
+    raise ChannelClosed
+
+
 def admit(open_channel: Callable[[], R]) -> R:
   """Opens a channel. Raises ChannelClosed while a fork is being prepared, or the Error FORKED."""
   process = _process()
   if process.missing_threads:
     _check_threads(process)
   with process.mutex:
-    if process.forking_threads:
-      raise ChannelClosed
+    refuse_during_fork()
     if not _STOPS_CLEANLY:
       _keep_grpc_running(process)
     channel = open_channel()

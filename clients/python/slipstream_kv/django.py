@@ -10,6 +10,7 @@ import hashlib
 import logging
 import pickle
 import time
+import warnings
 from collections.abc import Iterable, Mapping
 from typing import Any
 
@@ -29,6 +30,10 @@ _PREFIX_BYTES_MAX = 4000  # It leaves room for the hash of a key.
 _LEVELS = ("one", "quorum", "all")
 # A value is too large for the node, for a batch, or for a message of gRPC.
 _TOO_LARGE = ("VALUE_SIZE", "BATCH_SIZE", "RESOURCE_EXHAUSTED")
+_OPTIONS = ("atomic_level", "level", "max_age", "prefix", "session_level", "timeout", "tls_dir")
+# The keys of an entry of CACHES that Django itself reads.
+_SETTINGS = ("BACKEND", "KEY_FUNCTION", "KEY_PREFIX", "LOCATION", "OPTIONS", "TIMEOUT", "VERSION",
+             "timeout")
 
 _log = logging.getLogger("slipstream_kv")
 
@@ -62,6 +67,7 @@ class Cache(BaseCache):
 
   def __init__(self, location: str | Iterable[str], params: Mapping[str, Any]) -> None:
     super().__init__(params)
+    _check_names(params)
     options = dict(params.get("OPTIONS", {}))
     endpoints = location if isinstance(location, str) else ",".join(location)
     self._prefix: str = options.pop("prefix", "django:")
@@ -71,8 +77,6 @@ class Cache(BaseCache):
         endpoints, options.pop("tls_dir", None), _pop_seconds(options, "timeout", 10),
         _pop_level(options, "session_level", "one", _LEVELS),
         _pop_seconds(options, "max_age", max(30 * _DAY, settings.SESSION_COOKIE_AGE)))
-    if options:
-      raise ValueError(f"unknown OPTIONS of the cache: {', '.join(options)}")
     if not isinstance(self._prefix, str) or len(self._prefix.encode()) > _PREFIX_BYTES_MAX:
       raise ValueError(f"the prefix is a text of up to {_PREFIX_BYTES_MAX} bytes")
     if MARKER_PREFIX.startswith(self._prefix):
@@ -258,6 +262,25 @@ class SessionStore(cache_engine.SessionStore):
 
   async def aload(self) -> Any:
     return await asyncio.to_thread(self.load)
+
+
+def _check_names(params: Mapping[str, Any]) -> None:
+  """Refuses unknown OPTIONS. Of other keys it only warns, as they may be another package's."""
+  if unknown := [name for name in params.get("OPTIONS", {}) if name not in _OPTIONS]:
+    raise ValueError(f"unknown OPTIONS of the cache: {', '.join(map(_with_advice, unknown))}")
+  for name in params:
+    if name not in _SETTINGS:
+      warnings.warn(f"the cache ignores its setting {_with_advice(name)}")
+
+
+def _with_advice(name: str) -> str:
+  """Adds the option that a name stands for, if it is another spelling or that of Node.js."""
+  plain = name.replace("_", "").lower().removesuffix("ms")
+  for option in _OPTIONS:
+    if option.replace("_", "") == plain:
+      unit = ", in seconds" if option in ("max_age", "timeout") else ""
+      return f"{name} (use {option} in OPTIONS{unit})"
+  return name
 
 
 def _pop_level(options: dict[str, Any], name: str, default: Level,

@@ -15,9 +15,9 @@ import grpc
 import slipstream_kv
 from case import NODE, SECONDS_MAX, check, frozen_node, in_child, in_event_loop
 
-# To resolve a name takes gRPC's threads, so a child that lacks them would hang.
-# With two endpoints, calls take threads of the library too.
-db = slipstream_kv.Client([NODE.replace("127.0.0.1", "localhost")] * 2, timeout=SECONDS_MAX)
+# To resolve a name takes a thread. With two endpoints, calls take threads of the library too.
+NAME = NODE.replace("127.0.0.1", "localhost")
+db = slipstream_kv.Client([NAME] * 2, timeout=SECONDS_MAX)
 
 
 def use_each_kind_of_call():
@@ -36,6 +36,8 @@ def call_unless_forked():
   """Whether a call can work depends on the build of gRPC."""
   try:
     db.get("k")
+    # gRPC resolves this name itself, so a child that lacks its threads would hang.
+    slipstream_kv.Client(f"dns:///{NAME}", timeout=SECONDS_MAX).get("k")
   except slipstream_kv.Error as error:
     check.assertEqual(error.reason, "FORKED")
 
