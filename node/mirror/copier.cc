@@ -100,7 +100,8 @@ void Copier::TakeFromHub(absl::StatusOr<Contents> read) {
     return ReadEdge({});
   }
   if (!read.ok()) return sides_.callbacks.End(read.status());
-  const absl::Status anchored = fence_.TakeHubKeys(*read);
+  const absl::Status anchored = fence_.TakeHubKeys(
+      *read, way_ == Way::kFetch ? Fence::OtherUploads::kAllowed : Fence::OtherUploads::kForbidden);
   if (!anchored.ok()) return sides_.callbacks.End(anchored);
   read->empty() ? ReadLargeValue() : ReadEdge(*std::move(read));
 }

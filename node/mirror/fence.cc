@@ -112,9 +112,11 @@ std::vector<std::string> Fence::HubKeys() const {
   return {anchor_key_, BytesMaxKeyOf(mirrored_.prefix)};
 }
 
-absl::Status Fence::TakeHubKeys(std::vector<MaybeContent>& read) {
-  SLIP_ASSIGN_OR_RETURN(const Anchor anchor, AnchorOf(read[0]));
+absl::Status Fence::TakeHubKeys(std::vector<MaybeContent>& read, OtherUploads others) {
+  SLIP_ASSIGN_OR_RETURN(Anchor anchor, AnchorOf(read[0]));
   if (anchor.id != anchor_.id) return absl::AbortedError("the hub has a new anchor");
+  if (others == OtherUploads::kAllowed && anchor.generation.count > anchor_.generation.count)
+    anchor.generation = anchor_.generation;
   if (mirrored_.uploads() && anchor != anchor_)
     return absl::AbortedError("somebody else has changed the anchor");
   const size_t count = std::min<size_t>(mirrored_.uploads() ? 2 : 1, read.size());

@@ -34,8 +34,12 @@ class Fence {
 
   // What each read of the hub begins with: the anchor, and the bound of an upload.
   std::vector<std::string> HubKeys() const;
-  // Takes those from the front of `read`. Returns an error unless the anchor is still the same.
-  absl::Status TakeHubKeys(std::vector<MaybeContent>& read);
+  // Whether another disk may upload meanwhile. A fetch must bear that, as it would never end beside
+  // a busy one. It writes nothing at the hub, and its notes hold for each key alone.
+  enum class OtherUploads { kForbidden, kAllowed };
+  // Takes those from the front of `read`. Returns an error unless the anchor is still the same, but
+  // for the later generations of `others`.
+  absl::Status TakeHubKeys(std::vector<MaybeContent>& read, OtherUploads others);
   // Makes the hub refuse `batch` once the anchor has changed again.
   void Guard(MirrorSide::Batch& batch) const;
   // Has the next writes follow this one, whichever node they come to.

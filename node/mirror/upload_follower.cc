@@ -53,7 +53,7 @@ void UploadFollower::CheckOwner() {
   if (is_writing_) return;
   // An idle upload would not hear that another disk has taken over, or of --keep.
   const auto take = [this, end = BeginWrite()](std::vector<MaybeContent> read) {
-    const absl::Status anchored = fence_.TakeHubKeys(read);
+    const absl::Status anchored = fence_.TakeHubKeys(read, Fence::OtherUploads::kForbidden);
     anchored.ok() ? end() : sides_.callbacks.End(anchored);
   };
   sides_.hub.Read(fence_.HubKeys(), gossip::Level::kQuorum, sides_.callbacks.OnSuccess(take));

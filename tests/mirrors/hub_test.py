@@ -18,6 +18,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from edges import (cluster, content, harness, kv, mirror_of, put_all, values,  # noqa: E402
                    wait_for_problem, wait_until_none)
 from pair import TestCase, ask, noise  # noqa: E402
+from writer import Writer  # noqa: E402
 
 HEARTBEAT = "--hub-heartbeat=1s"
 
@@ -189,6 +190,19 @@ class OrderTest(HubTestCase):
     self.assert_mirrored(clone, self.hub)
     self.assertEqual(values(self.hub, b"shop/"),
                      {b"shop/total": b"2", b"shop/day": b"of the clone", b"shop/later": b"2"})
+
+  def test_a_new_disk_ends_its_fetch_while_the_old_one_uploads(self):
+    for number in range(300):
+      self.edge.put(b"shop/sale/%d" % number, bytes(64 << 10))
+    self.assert_mirrored(self.edge, self.hub)
+    writer = Writer([self.edge], b"shop/busy/")
+    self.addCleanup(writer.end)
+    writer.wait_for_progress()
+    new = cluster.Node(self.path("new"), name="edge", flags=(
+        f"--hub={self.hub_address}", "--upload=shop/", HEARTBEAT))
+    self.addCleanup(new.discard)
+    wait_for_problem(new.start(), b"shop/", "this disk is new")
+    self.assertNotIn("somebody else", new.log())
 
   def test_an_anchor_that_is_removed_and_added_stops_nothing(self):
     self.ctl(self.hub, "mirror", "remove", "--upload=shop/")
