@@ -383,24 +383,37 @@ class GuardTest(TestCase):
 
 class ClockTest(TestCase):
 
-  def test_an_edge_forgets_nothing_that_has_expired_only_by_its_own_clock(self):
+  def start_edge_with_keys(self, brief_seconds: int):
+    """Returns it with keys that last, and brief ones that show when it has acted on its clock."""
+    lasting, brief = {}, {}
+    for number in range(600):
+      keys, seconds = (brief, brief_seconds) if number % 3 else (lasting, clocks.HOUR)
+      key = b"config/%d" % number
+      keys[key] = os.urandom(16 << 10)
+      self.hub.put(key, keys[key], ttl={"seconds": seconds})
     edge = cluster.Node(self.path("edge"), name="edge",
                         flags=(f"--hub={self.hub_address}", *PREFIXES, *clocks.EAGER))
     self.addCleanup(edge.discard)
     clocks.set_clock(edge, 0)
-    edge.start()
-    # The brief ones show when the edge has acted on its clock.
-    lasting, brief = {}, {}
-    for number in range(600):
-      keys, seconds = (brief, 50) if number % 3 else (lasting, clocks.HOUR)
-      key = b"config/%d" % number
-      keys[key] = os.urandom(16 << 10)
-      self.hub.put(key, keys[key], ttl={"seconds": seconds})
-    self.assert_mirrored(edge, self.hub)
+    self.assert_mirrored(edge.start(), self.hub)
+    return edge, lasting, brief
+
+  def test_an_edge_forgets_nothing_that_has_expired_only_by_its_own_clock(self):
+    # It goes by the hub's clock, with 60 s of skew.
+    edge, lasting, brief = self.start_edge_with_keys(brief_seconds=50)
     clocks.set_clock(edge, 2 * clocks.HOUR)
     wait_for_problem(edge, b"shop/", "s apart")
+    clocks.wait_until_dropped(edge, brief)
     self.hub.stop()
+    clocks.set_clock_right(edge)
+    self.assertEqual(clocks.count_missing(edge, lasting), 0)
+
+  def test_an_edge_that_starts_with_a_wrong_clock_and_no_hub_forgets_nothing(self):
+    # It goes by its last agreement, and by the time that it has run.
+    edge, lasting, brief = self.start_edge_with_keys(brief_seconds=10)
     edge.stop()
+    self.hub.stop()
+    clocks.set_clock(edge, 2 * clocks.HOUR)
     edge.start()
     clocks.wait_until_dropped(edge, brief)
     clocks.set_clock_right(edge)
