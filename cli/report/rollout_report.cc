@@ -27,7 +27,7 @@ const char* DescribeHostState(v1::HostState state) {
     case v1::HOST_STATE_RUNS:
       return "current";
     case v1::HOST_STATE_REFUSES:
-      return "refuses";
+      return "refuses the new one";
     case v1::HOST_STATE_AWAY:
       return "away";
     case v1::HOST_STATE_SILENT:

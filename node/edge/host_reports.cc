@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/digest.h"
@@ -22,13 +21,7 @@ namespace {
 
 // A host that was retired is forgotten after so long.
 constexpr absl::Duration kHostLife = absl::Hours(24);
-// Nobody takes the key of a clone over when its process has ended.
-constexpr absl::Duration kCloneLife = absl::Minutes(1);
 constexpr int kRenewalsPerLife = 6;
-
-absl::Duration LifeOf(const std::string& key) {
-  return absl::StrContains(key, '/') ? kCloneLife : kHostLife;
-}
 
 std::string HostKeyOf(const std::vector<std::string>& parts) {
   constexpr size_t kDigitCount = 32;
@@ -77,7 +70,7 @@ absl::Status HostReports::Take(const std::string& caller, const v1::FolderReport
     SweepLater();
   }
   const bool is_stored =
-      guest.heard_at - guest.stored_at < LifeOf(key) / kRenewalsPerLife && IsOwn(key, guest);
+      guest.heard_at - guest.stored_at < kHostLife / kRenewalsPerLife && IsOwn(key, guest);
   return is_stored ? absl::OkStatus() : Store(key, std::move(guest));
 }
 
@@ -135,7 +128,7 @@ absl::Status HostReports::Store(const std::string& key, Guest guest) {
   const storage::Mutation put{
       .key = key,
       .value = value,
-      .expires_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(WallNow() + LifeOf(key)))};
+      .expires_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(WallNow() + kHostLife))};
   SLIP_ASSIGN_OR_RETURN(const storage::WriteResult written,
                         service_.Write(/*caller=*/nullptr, {put}, storage::Atomicity::kEach));
   service_.host->RunWhenDurable(written.lsn, [](const absl::Status&) {});  // Begins a flush.
@@ -158,9 +151,8 @@ void HostReports::Sweep() {
   {
     absl::MutexLock lock(&mutex_);
     const absl::Duration now = SteadyNow();
-    std::erase_if(guests_, [now](const auto& each) {
-      return now - each.second.heard_at > LifeOf(each.first);
-    });
+    std::erase_if(guests_,
+                  [now](const auto& each) { return now - each.second.heard_at > kHostLife; });
     for (auto& [key, guest] : guests_) {
       if (IsSilent(guest.host)) silent[key].stored = guest.stored;
       if (IsSilent(guest.host) || now - guest.heard_at <= options_.silence_max) continue;
