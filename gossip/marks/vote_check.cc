@@ -35,9 +35,12 @@ std::string WhyNotOneEpoch(absl::Span<const NamedHeartbeat> members) {
   return "";
 }
 
+// A disk at its limit is full and nearly full in turn, as compaction frees a little.
+enum class NearlyFull { kCounts, kMayFill };
+
 // Says why a majority that can vote and lead would be lost if one more voter stopped. If there is
 // none anyway, a restart costs nothing, and may be the cure.
-std::string WhyNoneToSpare(absl::Span<const NamedHeartbeat> members) {
+std::string WhyNoneToSpare(absl::Span<const NamedHeartbeat> members, NearlyFull nearly_full) {
   size_t voter_count = 0;
   size_t voting_count = 0;
   size_t able_count = 0;  // Of those, the ones that can also lead.
@@ -48,6 +51,11 @@ std::string WhyNoneToSpare(absl::Span<const NamedHeartbeat> members) {
     Fitness fitness{ConditionsOf(heartbeat.progress)};
     for (Condition& each : fitness.conditions) each.member = name;
     const Condition* obstacle = fitness.Obstacle(Duty::kVote);
+    for (const Condition& each : fitness.conditions) {
+      if (obstacle == nullptr && nearly_full == NearlyFull::kMayFill &&
+          each.kind == Condition::Kind::kDiskNearlyFull)
+        obstacle = &each;
+    }
     if (obstacle == nullptr) {
       ++voting_count;
       obstacle = fitness.Obstacle(Duty::kLead);
@@ -96,8 +104,9 @@ std::string WhyNotAllCount(absl::Span<const NamedHeartbeat> members) {
     if ((has_epoch || member.heartbeat.votes) && !is_doubted) continue;
     return absl::StrCat(member.name, " has yet to catch up", has_epoch ? "" : " with every member");
   }
-  const std::string why = have_epochs ? WhyNotOneEpoch(members) : "";
-  return why.empty() ? WhyNoneToSpare(members) : why;
+  std::string why = have_epochs ? WhyNotOneEpoch(members) : "";
+  if (why.empty()) why = WhyNoneToSpare(members, NearlyFull::kCounts);
+  return why.empty() ? WhyNoneToSpare(members, NearlyFull::kMayFill) : why;
 }
 
 bool Reaches(const Heartbeat& heartbeat, base::ActorId actor) {

@@ -45,6 +45,17 @@ TEST(VoteCheckTest, SparesNoVoterWhileAnotherCannotVoteOrLead) {
   EXPECT_NE(WhyNotAllCount(members), "");
 }
 
+TEST(VoteCheckTest, ReliesOnNoVoterThatIsNearlyFullUnlessMostAre) {
+  std::vector<NamedHeartbeat> members = Healthy();
+  members[1].heartbeat.progress.troubles.is_disk_nearly_full = true;
+  EXPECT_EQ(WhyNotAllCount(members),
+            "the majority can spare no voter while the disk of n2 is nearly full; give it room");
+  members[0].heartbeat.progress.troubles.is_disk_nearly_full = true;
+  EXPECT_EQ(WhyNotAllCount(members), "");
+  members[2].heartbeat.progress.troubles.has_wrong_clock = true;
+  EXPECT_NE(WhyNotAllCount(members), "");
+}
+
 TEST(VoteCheckTest, KeepsTheOnlyVoterThatCanLeadBesideTwoTroubles) {
   std::vector<NamedHeartbeat> members = Healthy();
   members[0].heartbeat.progress.disk = DiskState::kFull;
