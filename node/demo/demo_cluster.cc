@@ -23,6 +23,7 @@
 #include "grpcpp/create_channel.h"
 #include "grpcpp/security/credentials.h"
 #include "grpcpp/support/channel_arguments.h"
+#include "node/sockets/channel.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
@@ -56,12 +57,9 @@ absl::StatusOr<std::string> MakeDirectory() {
 
 std::unique_ptr<v1::KvService::Stub> Connect(const std::string& address) {
   grpc::ChannelArguments arguments;
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  // A node that was started again is reached by a connection of its own.
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, kReconnectMs);
   return v1::KvService::NewStub(
-      grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments));
+      MakeChannel({.endpoint = address}, grpc::InsecureChannelCredentials(), arguments));
 }
 
 }  // namespace

@@ -19,6 +19,7 @@
 #include "base/error_reason.h"
 #include "node/edge/socket_traffic.h"
 #include "node/rpc/connection_cause.h"
+#include "node/sockets/channel.h"
 #include "node/threads/callback_threads.h"
 #include "node/threads/real_clock.h"
 #include "storage/ceilings.h"
@@ -61,10 +62,7 @@ std::shared_ptr<grpc::Channel> OpenHubChannel(const HubRoute& route, const PeerS
   grpc::ChannelArguments arguments;
   // How long one attempt to connect may take, its name notwithstanding.
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kHubConnectTimeoutMs);
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, route.proxy.empty() ? 0 : 1);
   if (!route.proxy.empty()) SetProxy(route.proxy, arguments);
-  if (!route.address.empty()) arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, route.endpoint);
   // Once a connection has reached its greatest age, calls take another than the watch.
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kHubKeepaliveMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kHubKeepaliveTimeoutMs);
@@ -73,8 +71,8 @@ std::shared_ptr<grpc::Channel> OpenHubChannel(const HubRoute& route, const PeerS
   arguments.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
   arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, 256 << 10);
   arguments.SetMaxReceiveMessageSize(2 * storage::kValueBytesCeiling);
-  return grpc::CreateCustomChannel(
-      route.address.empty() ? route.endpoint : route.address,
+  return MakeChannel(
+      {.endpoint = route.endpoint, .address = route.address, .has_proxy = !route.proxy.empty()},
       tls == nullptr ? grpc::InsecureChannelCredentials() : tls->credentials(), arguments);
 }
 

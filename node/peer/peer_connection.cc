@@ -2,16 +2,15 @@
 
 #include <utility>
 
-#include "grpcpp/create_channel.h"
 #include "grpcpp/security/credentials.h"
 #include "grpcpp/support/channel_arguments.h"
+#include "node/sockets/channel.h"
 
 namespace slipstream::node {
 namespace {
 
 // Three round trips of the longest link, and one for a packet that is lost.
 constexpr absl::Duration kConnectTimeout = absl::Seconds(8);
-constexpr absl::Duration kLookUpTimeout = absl::Seconds(5);
 constexpr absl::Duration kKeepaliveTime = absl::Seconds(10);
 constexpr absl::Duration kKeepaliveTimeout = absl::Seconds(10);
 
@@ -25,16 +24,10 @@ grpc::ChannelArguments PeerChannelArguments() {
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, Milliseconds(kPeerBackoffMax));
   // How long one attempt to connect may take, its name notwithstanding.
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, Milliseconds(kConnectTimeout));
-  arguments.SetInt(GRPC_ARG_DNS_ARES_QUERY_TIMEOUT_MS, Milliseconds(kLookUpTimeout));
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, Milliseconds(kKeepaliveTime));
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, Milliseconds(kKeepaliveTimeout));
   arguments.SetInt(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-  // A new channel is to make a new attempt. Else its calls wait out the backoff of the last one,
-  // and a peer that refuses connections seems not to answer.
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  // Nodes reach each other directly, whatever the environment says about proxies.
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   // With no policy for it, gRPC repeats only a call that the peer has never seen: one that met a
   // connection as it reached its greatest age. For that it must keep the request.
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 1);
@@ -47,8 +40,8 @@ grpc::ChannelArguments PeerChannelArguments() {
 
 PeerConnection::PeerConnection(const std::string& endpoint, std::shared_ptr<PeerSecurity> tls)
     : security(std::move(tls)),
-      channel(grpc::CreateCustomChannel(
-          endpoint,
+      channel(MakeChannel(
+          {.endpoint = endpoint},
           security == nullptr ? grpc::InsecureChannelCredentials() : security->credentials(),
           PeerChannelArguments())),
       stub(v1::PeerService::NewStub(channel)) {}

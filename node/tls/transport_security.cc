@@ -22,6 +22,7 @@
 #include "grpcpp/security/tls_certificate_verifier.h"
 #include "grpcpp/security/tls_credentials_options.h"
 #include "grpcpp/support/channel_arguments.h"
+#include "node/sockets/channel.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/authority.h"
 
@@ -388,10 +389,8 @@ bool SpeaksTls(const std::string& endpoint, absl::Duration timeout) {
     options.set_verify_server_certs(false);
     options.set_check_call_host(false);
     options.set_certificate_verifier(ExternalCertificateVerifier::Create<AnyVerifier>(asked));
-    grpc::ChannelArguments arguments;
-    arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
     const auto channel =
-        grpc::CreateCustomChannel(endpoint, grpc::experimental::TlsCredentials(options), arguments);
+        MakeChannel({.endpoint = endpoint}, grpc::experimental::TlsCredentials(options));
     const auto deadline = absl::ToChronoTime(WallNow() + timeout);
     grpc_connectivity_state state = channel->GetState(/*try_to_connect=*/true);
     while (!*asked && state != GRPC_CHANNEL_TRANSIENT_FAILURE && state != GRPC_CHANNEL_READY &&
