@@ -69,8 +69,7 @@ absl::Status AwaitMember(Client& client, const std::string& authority, Need need
 }
 
 absl::Status AskMembers(const Session& session, const std::string& authority, Need need) {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> first,
-                        Client::Connect(session.nodes, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const auto first, Client::Connect(session));
   SLIP_ASSIGN_OR_RETURN(const v1::MembersResponse members, first->Members());
   for (const v1::Member& member : members.members()) {
     // A client of one endpoint, so that no other node answers in the member's place.

@@ -15,6 +15,7 @@
 #include "base/arguments.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "cli/client/classify.h"
 #include "cli/client/client.h"
 #include "cli/convergence.h"
 #include "cli/mirror/edge_actions.h"
@@ -28,7 +29,7 @@
 #include "cli/report/short_status.h"
 #include "cli/report/verdict.h"
 #include "cli/terminal/command_line.h"
-#include "cli/terminal/duration.h"
+#include "cli/terminal/error_message.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/session.h"
@@ -109,24 +110,11 @@ absl::StatusOr<Looks> LookAtRoots(Client& client, OutputFormat format, absl::Dur
 }
 
 absl::StatusOr<ExitCode> Members(Session& session) {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session));
   SLIP_ASSIGN_OR_RETURN(const v1::MembersResponse members, client->Members());
   session.out << (session.format == OutputFormat::kJson ? Line(MembersJson(members))
                                                         : MembersTable(members));
   return ExitCode::kOk;
-}
-
-// What wait lives through: the nodes that it waits for come and go. One that stops just as a
-// call arrives cancels it.
-bool IsNodeAway(const absl::Status& status) {
-  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
-         absl::IsCancelled(status);
-}
-
-absl::Status TimedOut(absl::string_view last, const Session& session) {
-  return absl::DeadlineExceededError(
-      absl::StrCat("timed out after ", DescribeDuration(session.timeout), ": ", last));
 }
 
 absl::Duration WaitCallTimeout(const Session& session) {
@@ -149,21 +137,13 @@ absl::StatusOr<std::unique_ptr<Client>> ConnectPatiently(const Session& session)
 absl::StatusOr<v1::WaitResponse> AwaitWrites(const v1::WaitRequest& request,
                                              absl::Duration deadline, Client& client,
                                              const Session& session) {
-  std::string last;
-  while (true) {
-    absl::StatusOr<v1::WaitResponse> response =
+  return client.Await({deadline, session.timeout}, [&]() -> absl::StatusOr<v1::WaitResponse> {
+    auto response =
         client.Wait(request, std::min(deadline - node::SteadyNow(), WaitCallTimeout(session)));
-    const absl::Status& status = response.status();
-    if (!IsNodeAway(status)) return response;
-    const std::string reason = base::ReasonOf(status);
-    // The last call may be too short for an answer.
-    if (last.empty() || !reason.empty() || absl::IsUnavailable(status))
-      last = std::string(status.message());
-    if (node::SteadyNow() + kWaitPollPeriod >= deadline) return TimedOut(last, session);
-    absl::SleepFor(kWaitPollPeriod);
-    // At level one the question is about this node. If none can be reached, the next call says so.
-    if (reason != gossip::kReasonTokenAhead) client.MoveOn().IgnoreError();
-  }
+    // At level one the question is about this node, so that is no reason to ask another.
+    if (base::ReasonOf(response.status()) != gossip::kReasonTokenAhead) return response;
+    return absl::UnavailableError(response.status().message());
+  });
 }
 
 }  // namespace
@@ -177,8 +157,7 @@ void ClusterCommands::PrintRoots(const v1::RootResponse& roots, const Verdict& v
 
 absl::StatusOr<ExitCode> ClusterCommands::Root(Session& session) const {
   if (!prefix_.empty()) return ShowRootOfPrefix(prefix_, session);
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session));
   SLIP_ASSIGN_OR_RETURN(const Looks looks,
                         LookAtRoots(*client, session.format, session.timeout, session.timeout));
   const Verdict verdict = Judge(looks.roots, looks.before);
@@ -195,8 +174,7 @@ absl::StatusOr<ExitCode> ClusterCommands::Root(Session& session) const {
 }
 
 absl::StatusOr<ExitCode> ClusterCommands::Status(Session& session) const {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session));
   const absl::Duration deadline = node::SteadyNow() + session.timeout;
   NodeAnswers answers;
   SLIP_ASSIGN_OR_RETURN(answers.status, client->Status());
@@ -291,26 +269,18 @@ absl::StatusOr<ExitCode> ClusterCommands::WaitForRoots(Session& session) const {
   v1::RootRequest request;
   request.set_voters_only(voters_);
   Convergence convergence(request, deadline);
-  while (true) {
+  SLIP_RETURN_IF_ERROR(client->Retry({deadline, session.timeout}, [&]() -> absl::Status {
     const absl::StatusOr<bool> has_converged = convergence.Look(*client);
-    if (has_converged.value_or(false)) {
-      PrintRoots(convergence.roots(), Judge(convergence.roots()), session);
-      return ExitCode::kOk;
-    }
-    if (!has_converged.ok() && !IsNodeAway(has_converged.status())) return has_converged.status();
-    if (node::SteadyNow() + kWaitPollPeriod >= deadline)
-      return TimedOut(convergence.obstacle(), session);
-    if (!has_converged.ok()) {
-      auto reconnected = Client::Connect(session.nodes, WaitCallTimeout(session));
-      if (reconnected.ok()) client = *std::move(reconnected);
-    }
-    absl::SleepFor(kWaitPollPeriod);
-  }
+    const absl::Status status =
+        has_converged.value_or(true) ? has_converged.status() : absl::UnavailableError("");
+    return IsTransient(status) ? WithMessage(status, convergence.obstacle()) : status;
+  }));
+  PrintRoots(convergence.roots(), Judge(convergence.roots()), session);
+  return ExitCode::kOk;
 }
 
 absl::StatusOr<ExitCode> ClusterCommands::Explain(Session& session) const {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session));
   SLIP_ASSIGN_OR_RETURN(const v1::ExplainResponse copies, client->Explain(key_));
   session.out << (session.format == OutputFormat::kJson
                       ? Line(ExplanationJson(key_, copies, absl::Now()))

@@ -1,7 +1,6 @@
 #include "cli/delete_range.h"
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -137,8 +136,7 @@ absl::StatusOr<ExitCode> DeleteRange(const DeleteScope& scope, const Consistency
         "cannot confirm the range delete, as standard input or standard error is not a terminal; "
         "--yes skips the confirmation");
   }
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, consistency));
+  SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session, consistency));
   SLIP_RETURN_IF_ERROR(PreferCurrentNode(*client, session.nodes));
   Completeness completeness;
   SLIP_ASSIGN_OR_RETURN(Counted counted, CountAll(ranges, *client, completeness, session));

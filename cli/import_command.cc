@@ -134,8 +134,7 @@ absl::StatusOr<ExitCode> ImportCommand::ImportFromRedis(Session& session) const 
   }
   SLIP_ASSIGN_OR_RETURN(const RedisUrl url, ParseRedisUrl(file_));
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, consistency));
+  SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session, consistency));
   return ImportRedis(
       {.url = url, .key_prefix = key_prefix_, .merges = merge_, .keeps_going = keep_going_},
       *client, session);
@@ -150,8 +149,7 @@ absl::StatusOr<ExitCode> ImportCommand::Import(Session& session) const {
     return WithMessage(opened, absl::StrCat("cannot read that file; ", kRedisUrlAdvice));
   }
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, consistency));
+  SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session, consistency));
   ByteInput input(file.stream());
   if (sessions_) return StoreSessions(input, options, *client, session);
   if (!keep_going_) {

@@ -8,7 +8,6 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
-#include "cli/sessions/batch_calls.h"
 #include "google/protobuf/duration.pb.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -24,7 +23,7 @@ absl::StatusOr<bool> ImportReader::Next(absl::Time now, v1::PipelineRequest& gro
     if (!error_.ok() || !*more) break;
     bytes += pending_.key.size() + pending_.value.size();
     if (bytes > kGroupBytesMax && !places.empty()) break;
-    AddOperation(now, group);
+    AddOperation(group);
     places.push_back(pairs_.place());
     is_pending_ = false;
   }
@@ -52,7 +51,7 @@ absl::StatusOr<bool> ImportReader::Fetch(absl::Time now) {
   return true;
 }
 
-void ImportReader::AddOperation(absl::Time now, v1::PipelineRequest& group) const {
+void ImportReader::AddOperation(v1::PipelineRequest& group) const {
   v1::Operation& operation = *group.add_operations();
   operation.mutable_key()->assign(pending_.key.data(), pending_.key.size());
   if (mode_ == ImportMode::kDelete || pending_.is_delete) {
@@ -61,7 +60,7 @@ void ImportReader::AddOperation(absl::Time now, v1::PipelineRequest& group) cons
   }
   operation.set_kind(v1::OPERATION_KIND_PUT);
   operation.mutable_value()->assign(pending_.value.data(), pending_.value.size());
-  SetExpiry(pending_.expires_at_ms, absl::ToUnixMillis(now), operation);
+  operation.set_expires_at_ms(pending_.expires_at_ms);
 }
 
 uint64_t ImportReader::next_place() const {

@@ -46,7 +46,7 @@ class ImportReader {
  private:
   // Makes the next pair to send the pending one, if there is none. Returns false at the end.
   absl::StatusOr<bool> Fetch(absl::Time now);
-  void AddOperation(absl::Time now, v1::PipelineRequest& group) const;
+  void AddOperation(v1::PipelineRequest& group) const;
 
   PairReader& pairs_;
   ImportMode mode_;

@@ -64,7 +64,7 @@ TEST(ImportReaderTest, MakesPutsAndKnowsTheirLines) {
   EXPECT_EQ(import.group.operations(1).kind(), v1::OPERATION_KIND_PUT);
   EXPECT_EQ(import.group.operations(1).key(), "b");
   EXPECT_EQ(import.group.operations(1).value(), "2");
-  EXPECT_FALSE(import.group.operations(1).has_ttl());
+  EXPECT_EQ(import.group.operations(1).expires_at_ms(), 0u);
   EXPECT_THAT(import.lines, ElementsAre(1, 3));
   EXPECT_EQ(import.reader().next_place(), 4u);
   EXPECT_THAT(import.Next(), IsOkAndHolds(false));
@@ -99,14 +99,13 @@ TEST(ImportReaderTest, MakesDeletesAmongPuts) {
   EXPECT_EQ(import.group.operations(1).kind(), v1::OPERATION_KIND_PUT);
 }
 
-TEST(ImportReaderTest, GivesWhatIsLeftOfTheTimeToLive) {
+TEST(ImportReaderTest, KeepsEachExpiry) {
   TextImport import(
       "{\"key\":\"gone\",\"value\":\"\",\"expires_at_ms\":10000}\n"
       "{\"key\":\"a\",\"value\":\"\",\"expires_at_ms\":12500}\n");
   ASSERT_THAT(import.Next(), IsOkAndHolds(true));
   ASSERT_EQ(import.group.operations_size(), 1);
-  EXPECT_EQ(import.group.operations(0).ttl().seconds(), 2);
-  EXPECT_EQ(import.group.operations(0).ttl().nanos(), 500'000'000);
+  EXPECT_EQ(import.group.operations(0).expires_at_ms(), 12500u);
   EXPECT_EQ(import.reader().expired_count(), 1u);
 }
 

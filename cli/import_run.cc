@@ -10,7 +10,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/clock.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client/outcome.h"
@@ -79,7 +78,7 @@ std::optional<v1::KeyRange> ImportRun::SentRange() const {
 
 bool ImportRun::SendNext(v1::PipelineRequest& group) {
   std::vector<uint64_t> places;
-  const absl::StatusOr<bool> more = reader_.Next(absl::Now(), group, places);
+  const absl::StatusOr<bool> more = reader_.Next(client_.Now(), group, places);
   // What was read before the error is still brought to an end.
   read_ = more.status();
   if (!more.ok() || !*more) return false;

@@ -1,6 +1,5 @@
 #include "cli/inspect_command.h"
 
-#include <cstdint>
 #include <filesystem>
 #include <memory>
 #include <utility>

@@ -179,6 +179,12 @@ void AddIfVersion(CLI::App& command, std::string& if_version) {
       ->check(base::WhyNoValue);
 }
 
+// A limited certificate may not ask.
+bool MayHavePeers(Client& client) {
+  const absl::StatusOr<v1::MembersResponse> response = client.Members();
+  return !response.ok() || response->members_size() > 1;
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Client>> KeyCommands::Connect(const Session& session) const {
@@ -314,6 +320,10 @@ absl::StatusOr<ExitCode> KeyCommands::Increment(Session& session) const {
   }
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, Connect(session));
   const absl::StatusOr<Written> written = WrittenOf(client->Increment(request));
+  if (written.ok() && client->level() == v1::LEVEL_UNSPECIFIED && MayHavePeers(*client)) {
+    session.error << "slipctl: warning: increments at different nodes can be lost; --level serial "
+                     "counts exactly, and --level one turns this warning off\n";
+  }
   // A script would take the version of an unknown outcome for the sum.
   if (!written.ok() && session.format == OutputFormat::kRaw) session.format = OutputFormat::kTable;
   return ReportWrite({.key = key_, .level = client->level()}, written, session);

@@ -1,7 +1,6 @@
 #include "cli/member_change.h"
 
 #include <algorithm>
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -13,6 +12,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
+#include "cli/client/classify.h"
 #include "cli/client/client.h"
 #include "cli/redis/failover_command.h"
 #include "cli/report/change_plan.h"
@@ -59,11 +59,7 @@ class ChangeObserver {
   // An error is one that asking again does not mend.
   absl::StatusOr<ChangeProgress> Look() {
     const absl::StatusOr<v1::MembersResponse> members = Ask();
-    const absl::Status& status = members.status();
-    if (!status.ok() && !absl::IsUnavailable(status) && !absl::IsDeadlineExceeded(status) &&
-        !absl::IsCancelled(status)) {
-      return status;
-    }
+    if (!members.ok() && !IsTransient(members.status())) return members.status();
     ChangeProgress progress = JudgeChange(request_, plan_, members.value_or(v1::MembersResponse()));
     if (progress.state == State::kUnknown) MoveOn();
     return progress;
@@ -137,18 +133,11 @@ void PrintJson(const Plan& plan, const std::string& state, Session& session) {
 
 // Shows `plan`, and returns OK if it is to be carried out.
 absl::Status Propose(const Plan& plan, const std::string& text, Consent consent, Session& session) {
-  if (consent == Consent::kAsked && CanAsk()) {
-    // Standard output may be a file, and who is asked has to see the plan.
-    session.error << text << "\n";
-    if (IsAnsweredYes("Go on?", session.in, session.error)) return absl::OkStatus();
-    return absl::CancelledError("nothing was changed");
-  }
+  // Standard output may be a file, and who is asked has to see the plan.
+  if (consent == Consent::kAsked && CanAsk()) return Confirm(text + "\n", consent, session);
   if (session.format == OutputFormat::kTable) session.out << text << "\n" << std::flush;
-  if (consent == Consent::kGiven) return absl::OkStatus();
-  PrintJson(plan, "planned", session);
-  return UsageError(
-      "nothing was changed: cannot ask for confirmation, as standard input or standard error is "
-      "not a terminal; --yes skips it");
+  if (consent == Consent::kAsked) PrintJson(plan, "planned", session);
+  return Confirm("", consent, session);
 }
 
 }  // namespace

@@ -1,7 +1,5 @@
 #include "cli/member_command.h"
 
-#include <memory>
-
 #include "absl/strings/str_cat.h"
 #include "base/arguments.h"
 #include "base/status_macros.h"
@@ -24,8 +22,7 @@ absl::StatusOr<std::string> ParseAddress(const std::string& text) {
 }
 
 absl::StatusOr<ExitCode> List(Session& session) {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session));
   SLIP_ASSIGN_OR_RETURN(v1::MembersResponse members, client->Members());
   // A node that was removed knows no members. Its answer stands only if no other gives one.
   for (size_t count = 1; count < session.nodes.endpoints.size(); ++count) {

@@ -1,7 +1,6 @@
 #include "cli/proof_commands.h"
 
 #include <algorithm>
-#include <memory>
 #include <string>
 
 #include "absl/status/status.h"
@@ -118,8 +117,7 @@ absl::Status CheckFile(const ProofFile& file, const base::Digest& root) {
 }  // namespace
 
 absl::StatusOr<ExitCode> ProofCommands::Prove(Session& session) const {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session));
   SLIP_ASSIGN_OR_RETURN(const v1::ProveResponse response, client->Prove(key_));
   ProofFile file{.key = key_};
   SLIP_RETURN_IF_ERROR(CopyBytes(response.root(), "a root", file.root));

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -78,8 +77,7 @@ absl::StatusOr<ExitCode> ScanCommands::Scan(Session& session) const {
     return ExitCode::kOk;
   }
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout, consistency));
+  SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session, consistency));
   SLIP_RETURN_IF_ERROR(PreferCurrentNode(*client, session.nodes));
   Completeness completeness;
   SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(request, *client, completeness, print)

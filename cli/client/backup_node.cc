@@ -1,6 +1,7 @@
 #include "cli/client/backup_node.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "CLI/App.hpp"
@@ -9,6 +10,7 @@
 #include "absl/time/time.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "cli/client/classify.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/text.h"
@@ -40,15 +42,14 @@ const Refusal* Find(const std::vector<Refusal>& refusals, const std::string& end
   return found == refusals.end() ? nullptr : &*found;
 }
 
-// Asks each endpoint that can be reached once, and adds those that refuse to `refusals`. Returns
-// the last answer.
+// Asks each endpoint that can be reached once, and adds those that are behind to `refusals`.
+// Returns the last answer.
 absl::Status AskEach(Client& client, AskForBackup ask, std::vector<Refusal>& refusals) {
-  while (true) {
+  for (std::set<std::string> asked;;) {
     absl::Status status = ask(IfBehind::kRefuse);
-    if (!IsRefusal(status) || Find(refusals, client.endpoint()) != nullptr) return status;
-    refusals.push_back({client.endpoint(), status});
-    SLIP_RETURN_IF_ERROR(client.MoveOn());
-    if (Find(refusals, client.endpoint()) != nullptr) return status;
+    if (!Classify(status).try_next || !asked.insert(client.endpoint()).second) return status;
+    if (IsRefusal(status)) refusals.push_back({client.endpoint(), status});
+    if (!client.MoveOn().ok() || asked.contains(client.endpoint())) return status;
   }
 }
 

@@ -7,7 +7,6 @@
 #include "cli/terminal/duration.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/text.h"
-#include "gossip/marks/disk_state.h"
 #include "gossip/marks/level.h"
 
 namespace slipstream::cli {
@@ -26,22 +25,6 @@ std::string Trailer(const grpc::ClientContext& context, const char* name) {
   return found == metadata.end() ? "" : Escape({found->second.data(), found->second.size()});
 }
 
-bool IsHarmless(Effect effect) {
-  return effect == Effect::kNone || effect == Effect::kPlanOfMembers;
-}
-
-// Whether `reason` speaks of the node that has refused a call, and not of the call.
-bool IsTroubleOfNode(absl::string_view reason) {
-  return reason == base::kReasonClockWrong || reason == base::kReasonDiskFull ||
-         reason == base::kReasonMirrorIncomplete || reason == base::kReasonRecordDamaged ||
-         reason == base::kReasonTooBusy;
-}
-
-// Whether no node has given `status`, but gRPC, as when a proxy answers with an error of HTTP.
-bool IsOfTransport(const absl::Status& status) {
-  return base::ReasonOf(status).empty() && (absl::IsUnknown(status) || absl::IsInternal(status));
-}
-
 // Adds to the error of a call without an answer what that means for a write.
 absl::Status InDoubt(const absl::Status& status, Effect effect) {
   if (IsHarmless(effect)) return status;
@@ -58,16 +41,16 @@ absl::Status InDoubt(const absl::Status& status, Effect effect) {
 }  // namespace
 
 absl::Status NoAnswerError(const CallOptions& call) {
-  return InDoubt(absl::DeadlineExceededError(absl::StrCat(
-                     "no answer from ", call.endpoint, " within ", DescribeDuration(call.timeout))),
-                 call.effect);
+  const absl::Status error = absl::DeadlineExceededError(
+      absl::StrCat("no answer from ", call.endpoint, " within ", DescribeDuration(call.timeout)));
+  return InDoubt(MarkAsOfCall(error), call.effect);
 }
 
 absl::Status ErrorOf(const grpc::Status& status, const grpc::ClientContext& context,
                      const CallOptions& call) {
   if (status.ok()) return absl::OkStatus();
-  absl::Status error(static_cast<absl::StatusCode>(status.error_code()),
-                     Escape(status.error_message()));
+  absl::Status error = MarkAsOfCall(
+      {static_cast<absl::StatusCode>(status.error_code()), Escape(status.error_message())});
   const std::string reason = Trailer(context, kReasonMetadata);
   const std::string version = Trailer(context, kVersionMetadata);
   if (!version.empty() &&
@@ -107,24 +90,8 @@ std::string TokenOf(const absl::Status& status) {
   return std::string(status.GetPayload(kTokenPayload).value_or(absl::Cord()));
 }
 
-bool IsUnfit(const absl::StatusOr<v1::StatusResponse>& status) {
-  // Whatever else keeps a node from answering is for the next call to tell.
-  if (!status.ok()) return base::ReasonOf(status.status()) == gossip::kReasonDiskHangs;
-  return (status->has_conditions() && !status->conditions().ready()) ||
-         status->epoch().role() == v1::MEMBER_ROLE_OUTSIDE ||
-         status->epoch().phase() == v1::MEMBER_PHASE_STALE;
-}
-
-bool IsForAnotherNode(const absl::Status& status, Effect effect) {
-  // An earlier version does not know the call.
-  if (absl::IsUnimplemented(status)) return true;
-  if (IsHarmless(effect) && (absl::IsUnavailable(status) || IsOfTransport(status))) return true;
-  if (status.GetPayload(kWrittenPayload).has_value()) return false;
-  const std::string reason = base::ReasonOf(status);
-  // A node that is leaving refuses what comes before it looks at it.
-  if (reason == base::kReasonDraining || IsRefusalOfConsistency(status)) return true;
-  // A change of members may meet such trouble when it has begun.
-  return effect != Effect::kChangeOfMembers && IsTroubleOfNode(reason);
+bool WasWritten(const absl::Status& status) {
+  return status.GetPayload(kWrittenPayload).has_value();
 }
 
 }  // namespace slipstream::cli

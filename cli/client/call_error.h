@@ -1,4 +1,4 @@
-// How a call to a node has failed, in words, and whether another node may be asked.
+// How a call to a node has failed, in words.
 #ifndef SLIPSTREAM_CLI_CLIENT_CALL_ERROR_H_
 #define SLIPSTREAM_CLI_CLIENT_CALL_ERROR_H_
 
@@ -7,10 +7,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "slipstream/v1/admin.pb.h"
 
 namespace slipstream::cli {
 
@@ -23,6 +21,10 @@ enum class Effect {
   kPlanOfMembers,  // It changes nothing.
   kChangeOfMembers,
 };
+
+inline bool IsHarmless(Effect effect) {
+  return effect == Effect::kNone || effect == Effect::kPlanOfMembers;
+}
 
 struct CallOptions {
   absl::string_view endpoint;
@@ -39,12 +41,8 @@ absl::Status ErrorOf(const grpc::Status& status, const grpc::ClientContext& cont
 // Returns the token that came with a NOT_FOUND of ErrorOf; empty if none did.
 std::string TokenOf(const absl::Status& status);
 
-// Returns whether a node has certainly not done a call that ended with `status`, and another one
-// may do it.
-bool IsForAnotherNode(const absl::Status& status, Effect effect);
-
-// Whether a node that has answered the call Status so is not ready, is no member, or is stale.
-bool IsUnfit(const absl::StatusOr<v1::StatusResponse>& status);
+// Returns whether a node had made the write when it failed so.
+bool WasWritten(const absl::Status& status);
 
 }  // namespace slipstream::cli
 

@@ -3,30 +3,31 @@
 #include <grpcpp/grpcpp.h>
 
 #include <algorithm>
-#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <memory>
 #include <string>
 #include <type_traits>
 #include <utility>
-#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client/call_error.h"
 #include "cli/client/call_events.h"
-#include "cli/client/connector.h"
+#include "cli/client/classify.h"
+#include "cli/client/expiry.h"
+#include "cli/client/node_cursor.h"
 #include "cli/client/outcome.h"
 #include "cli/client/pipeline_loop.h"
 #include "cli/client/stub_calls.h"
-#include "cli/report/connection_error.h"
+#include "cli/terminal/duration.h"
 #include "cli/terminal/error_message.h"
 #include "gossip/marks/level.h"
 #include "node/threads/real_clock.h"
@@ -40,136 +41,50 @@ namespace {
 constexpr absl::Duration kStreamWait = absl::Seconds(5);
 // Twice the time after which a node tells a watcher that nothing has changed.
 constexpr absl::Duration kWatchSilence = absl::Seconds(10);
-// After new certificates were of no use, they are not tried for so long.
-constexpr absl::Duration kRenewalPause = absl::Seconds(1);
 constexpr absl::string_view kLacksMirrors = "knows no mirrors";
-constexpr absl::string_view kLacksConsistency = "knows no levels and tokens";
+
+bool IsSilence(const absl::Status& status) {
+  return IsOfCall(status) && absl::IsDeadlineExceeded(status) && base::ReasonOf(status).empty();
+}
 
 }  // namespace
 
-// The connection to one endpoint, and what is left to try after it.
-class Client::Connection {
+// Makes calls with the level and the token, at one node after the other.
+class Client::Connection : public NodeCursor {
  public:
-  Connection(const Nodes& nodes, Consistency consistency, std::unique_ptr<Connector> connector,
-             absl::Duration timeout)
-      : nodes_(nodes),
-        consistency_(std::move(consistency)),
-        connector_(std::move(connector)),
-        timeout_(timeout) {}
+  using NodeCursor::NodeCursor;
 
-  const std::string& endpoint() const { return endpoint_; }
-  absl::Duration timeout() const { return timeout_; }
-  Consistency& consistency() { return consistency_; }
-  bool is_limited() const { return connector_->is_limited(); }
-  bool has_next() const { return next_ < nodes_.endpoints.size(); }
-  Effect write_effect() const {
-    return consistency_.level() == v1::LEVEL_UNSPECIFIED ? Effect::kWrite : Effect::kWriteAtLevel;
+  bool is_retrying = false;  // Client::Retry is under way.
+
+  Effect write_effect() {
+    return consistency().level() == v1::LEVEL_UNSPECIFIED ? Effect::kWrite : Effect::kWriteAtLevel;
   }
-  v1::KvService::Stub& kv() { return *kv_; }
-  v1::AdminService::Stub& admin() { return *admin_; }
-
-  // Connects to one of the next `count` endpoints that knows levels and tokens. After the last
-  // comes the first.
-  absl::Status ConnectAmong(size_t count) {
-    const std::vector<std::string>& all = nodes_.endpoints;
-    const absl::Status refreshed = connector_->Refresh();
-    std::vector<std::string> left;
-    for (size_t i = 0; i < count; ++i) left.push_back(all[(next_ + i) % all.size()]);
-    Connector::Reached reached;
-    absl::Status refusal;
-    while (!left.empty()) {
-      reached = connector_->ConnectToFirst(
-          left, {.timeout = timeout_, .share = timeout_ / static_cast<int64_t>(all.size())});
-      if (reached.channel == nullptr) break;
-      refusal = CheckConsistency(reached);
-      if (refusal.ok()) {
-        while (all[next_ %= all.size()] != reached.endpoint) ++next_;
-        endpoint_ = all[next_++];
-        Use(reached.channel);
-        return absl::OkStatus();
+  // Returns `request` as the present node understands it.
+  template <typename Request>
+  Request Adapt(Request request) {
+    if constexpr (requires { request.mutable_operations(); }) {
+      for (v1::Operation& each : *request.mutable_operations()) {
+        if (each.expires_at_ms() != 0 && NeedsTtl()) ReplaceExpiryByTtl(each);
       }
-      std::erase(left, reached.endpoint);
     }
-    next_ = all.size();
-    std::vector<FailedEndpoint> failed;
-    for (const std::string& endpoint : all) {
-      if (reached.causes.contains(endpoint)) failed.push_back({endpoint, reached.causes[endpoint]});
-    }
-    if (refusal.ok() && refreshed.ok()) return UnreachableError(failed);
-    if (refusal.ok()) {
-      return absl::UnavailableError(
-          absl::StrCat("the new files in --tls-dir are not used: ", refreshed.message(),
-                       "; with the old ones, ", UnreachableError(failed).message()));
-    }
-    return WithMessage(refusal, absl::StrCat(refusal.message(), "; nothing was done"));
-  }
-
-  absl::Status ConnectNext() { return ConnectAmong(nodes_.endpoints.size() - next_); }
-
-  absl::Status StartOver() {
-    next_ = 0;
-    return ConnectNext();
-  }
-
-  absl::Status MoveOn() {
-    connector_->Rotate(endpoint_);
-    return ConnectAmong(nodes_.endpoints.size());
-  }
-
-  // Connects anew to the same endpoint. If that fails, the old connection stays.
-  absl::Status Reconnect() {
-    const absl::StatusOr<std::shared_ptr<grpc::Channel>> channel =
-        connector_->Connect(endpoint_, timeout_);
-    if (!channel.ok()) {
-      return UnreachableError({{endpoint_, std::string(channel.status().message())}});
-    }
-    Use(*channel);
-    return absl::OkStatus();
-  }
-
-  absl::StatusOr<bool> Renew() {
-    if (node::SteadyNow() < renew_at_) return false;
-    absl::Status status = connector_->Refresh();
-    if (status.ok() && generation_ == connector_->generation()) return false;
-    if (status.ok()) status = Reconnect();
-    if (status.ok()) return true;
-    renew_at_ = node::SteadyNow() + kRenewalPause;
-    return status;
-  }
-
-  // Returns whether a call was refused for a certificate that has now been replaced.
-  bool RenewAfter(const absl::Status& status) {
-    return base::ReasonOf(status) == base::kReasonAccessDenied && Renew().value_or(false);
-  }
-
-  // Returns whether a call that ended with `status` can be made again, and connects to the node
-  // that may do it.
-  bool Leave(const absl::Status& status, Effect effect) {
-    return RenewAfter(status) ||
-           (has_next() && IsForAnotherNode(status, effect) && ConnectNext().ok());
-  }
-
-  // Moves on while the node is unfit: before a call that cannot move on by itself.
-  void LeaveUnfit() {
-    while (has_next()) {
-      const absl::StatusOr<v1::StatusResponse> status = Call(
-          &v1::AdminService::Stub::Status, admin(), v1::StatusRequest(), {endpoint_, timeout_});
-      if (!IsUnfit(status) || !ConnectNext().ok()) return;
-    }
+    return request;
   }
 
   // Makes one unary call: `method` of the stub that `stub` returns.
   template <typename Stub, typename Request, typename Response>
-  absl::StatusOr<Response> Ask(Stub& (Connection::*stub)(),
+  absl::StatusOr<Response> Ask(Stub& (NodeCursor::*stub)(),
                                grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&,
                                                             Response*),
                                const Request& request, Effect effect, absl::Duration timeout) {
     while (true) {
       absl::StatusOr<Response> response =
-          Call(method, (this->*stub)(), request, {endpoint_, timeout, effect});
+          Call(method, (this->*stub)(), Adapt(request), {endpoint(), timeout, effect});
       if (IsForLackOfSerial(response.status())) {
-        response = IfEarlier(absl::UnimplementedError(""), endpoint_, "knows no level serial");
+        response = IfEarlier(absl::UnimplementedError(""), endpoint(), "knows no level serial");
       }
+      // A caller with a deadline of its own has no time for a second silence.
+      if (IsSilence(response.status()) && (is_retrying || timeout < call_timeout()))
+        return response;
       if (response.ok() || !Leave(response.status(), effect)) return response;
     }
   }
@@ -179,7 +94,7 @@ class Client::Connection {
   absl::StatusOr<Response> Read(KvMethod<Request, Response> method, const Request& request,
                                 absl::Duration timeout) {
     absl::StatusOr<Response> response =
-        Ask(&Connection::kv, method, consistency_.Attach(request), Effect::kNone, timeout);
+        Ask(&Connection::kv, method, consistency().Attach(request), Effect::kNone, timeout);
     SLIP_RETURN_IF_ERROR(Keep(response.ok() ? response->token() : TokenOf(response.status())));
     return response;
   }
@@ -189,16 +104,16 @@ class Client::Connection {
     const Effect effect =
         std::is_same_v<Request, v1::IncrementRequest> ? Effect::kWriteAtLevel : write_effect();
     absl::StatusOr<Response> response =
-        Ask(&Connection::kv, method, consistency_.Attach(request), effect, timeout_);
+        Ask(&Connection::kv, method, consistency().Attach(request), effect, call_timeout());
     if (const absl::Status& status = response.status(); !status.ok()) {
       if (absl::IsNotFound(status)) SLIP_RETURN_IF_ERROR(Keep(TokenOf(status)));
       if (!IsRefusalOfConsistency(status)) return WithHowToSettle(status);
       return WithMessage(status, absl::StrCat(status.message(), "; nothing was written"));
     }
     // Behind one address, the node that was asked first need not be the one that answers.
-    if (consistency_.is_binding() && response->level() == v1::LEVEL_UNSPECIFIED) {
+    if (consistency().is_binding() && response->level() == v1::LEVEL_UNSPECIFIED) {
       return base::WithReason(
-          absl::UnknownError(absl::StrCat(endpoint_, " did the write, but ", kLacksConsistency)),
+          absl::UnknownError(absl::StrCat(endpoint(), " did the write, but ", kLacksConsistency)),
           gossip::kReasonOutcomeUnknown);
     }
     const absl::Status kept = Keep(response->token());
@@ -207,24 +122,26 @@ class Client::Connection {
   }
 
   absl::Status Keep(absl::string_view token) {
-    SLIP_RETURN_IF_ERROR(consistency_.Note(token));
-    return consistency_.Save();
+    SLIP_RETURN_IF_ERROR(consistency().Note(token));
+    return consistency().Save();
   }
 
-  absl::Status WithHowToSettle(const absl::Status& status) const {
-    return cli::WithHowToSettle(status, consistency_.level(), nodes_);
+  absl::Status WithHowToSettle(const absl::Status& status) {
+    return cli::WithHowToSettle(status, consistency().level(), nodes());
   }
 
   // Returns the longest silence to bear with on a stream.
-  absl::Duration Silence(absl::Duration timeout) const {
-    return consistency_.is_binding() ? timeout + kStreamWait : timeout;
+  absl::Duration Silence(absl::Duration timeout) {
+    return consistency().is_binding() ? timeout + kStreamWait : timeout;
   }
 
   template <typename Request, typename Response>
   absl::StatusOr<Response> AskAdmin(grpc::Status (v1::AdminService::Stub::*method)(
                                         grpc::ClientContext*, const Request&, Response*),
-                                    const Request& request, absl::Duration timeout) {
-    return Ask(&Connection::admin, method, request, Effect::kNone, std::min(timeout, timeout_));
+                                    const Request& request,
+                                    absl::Duration timeout = absl::InfiniteDuration()) {
+    return Ask(&Connection::admin, method, request, Effect::kNone,
+               std::min(timeout, call_timeout()));
   }
 
   // Makes one call and hands each response to `take`, an error of which ends the call and is
@@ -234,7 +151,7 @@ class Client::Connection {
                           Effect effect, absl::Duration timeout, Take take) {
     grpc::ClientContext context;
     CallEvents events(context, timeout);
-    const auto reader = (kv_.get()->*start)(&context, request, events.queue(), nullptr);
+    const auto reader = (kv().*start)(&context, request, events.queue(), nullptr);
     absl::Status taken;
     Response response;
     bool ok = events.Await().ok;
@@ -248,7 +165,7 @@ class Client::Connection {
     reader->Finish(&status, nullptr);
     events.Await();
     if (!taken.ok()) return taken;
-    const CallOptions call{endpoint_, timeout, effect};
+    const CallOptions call{endpoint(), timeout, effect};
     return events.timed_out() ? NoAnswerError(call) : ErrorOf(status, context, call);
   }
 
@@ -268,38 +185,27 @@ class Client::Connection {
           });
       // An error of `take` is no node's.
       if (status.ok() || !taken.ok()) return status;
-      if (completeness.Retries(endpoint_, status, [this] { return MoveOn(); })) continue;
+      if (completeness.Retries(endpoint(), status, [this] { return MoveOn(); })) continue;
       if (!absl::IsUnimplemented(status)) lost = status;
       if (Leave(status, Effect::kNone)) continue;
       // A node that is well gives up the call of a client that stands still, as in a pager.
-      const bool is_lost = absl::IsUnavailable(status) || absl::IsCancelled(status);
+      const bool is_lost = IsTransient(status) && !IsSilence(status);
       if (is_lost && request.page_token() != begun_at && Reconnect().ok()) continue;
       if (!has_begun || !absl::IsUnimplemented(status)) return status;
-      return WithMessage(lost, absl::StrCat(lost.message(), "; ", endpoint_,
+      return WithMessage(lost, absl::StrCat(lost.message(), "; ", endpoint(),
                                             " is of an earlier version and cannot go on"));
     }
   }
 
  private:
-  absl::Status CheckConsistency(const Connector::Reached& node) const {
-    if (!consistency_.is_binding()) return absl::OkStatus();
-    const absl::StatusOr<v1::WaitResponse> waited =
-        Call(&v1::KvService::Stub::Wait, *v1::KvService::NewStub(node.channel), v1::WaitRequest(),
-             {node.endpoint, timeout_});
-    SLIP_RETURN_IF_ERROR(IfEarlier(waited.status(), node.endpoint, kLacksConsistency));
-    if (waited->edge() && nodes_.on_level_at_edge && consistency_.level() > v1::LEVEL_ONE)
-      nodes_.on_level_at_edge(node.endpoint);
-    return absl::OkStatus();
-  }
-
   // A node takes a level that it does not know for a wrong message. Touch came with this level, and
   // changes nothing without a key.
   bool IsForLackOfSerial(const absl::Status& status) {
-    return consistency_.level() == v1::LEVEL_SERIAL &&
+    return consistency().level() == v1::LEVEL_SERIAL &&
            base::ReasonOf(status) == base::kReasonMessageInvalid &&
-           absl::IsUnimplemented(
-               Call(&v1::KvService::Stub::Touch, kv(), v1::TouchRequest(), {endpoint_, timeout_})
-                   .status());
+           absl::IsUnimplemented(Call(&v1::KvService::Stub::Touch, kv(), v1::TouchRequest(),
+                                      {endpoint(), call_timeout()})
+                                     .status());
   }
 
   // Hands the items that this node gives to `take`, and makes `request` ask for what is left.
@@ -309,10 +215,10 @@ class Client::Connection {
     const bool is_bounded = ItemsMaxOf(request) != 0;
     bool is_complete = false;
     const absl::Status status = ReadStream(
-        start, consistency_.Attach(request), Effect::kNone, Silence(timeout),
+        start, consistency().Attach(request), Effect::kNone, Silence(timeout),
         [&](const Response& response) -> absl::Status {
           is_complete = false;
-          SLIP_RETURN_IF_ERROR(completeness.AdmitPage(endpoint_, response));
+          SLIP_RETURN_IF_ERROR(completeness.AdmitPage(endpoint(), response));
           SLIP_RETURN_IF_ERROR(Keep(response.token()));
           SLIP_RETURN_IF_ERROR(take(response.items()));
           request.set_page_token(response.next_page_token());
@@ -326,28 +232,10 @@ class Client::Connection {
         });
     if (is_complete) return absl::OkStatus();
     if (status.ok() && !is_bounded) {
-      return absl::InternalError(absl::StrCat(endpoint_, " did not end the listing"));
+      return absl::InternalError(absl::StrCat(endpoint(), " did not end the listing"));
     }
     return status;
   }
-
-  // A call that is under way keeps its channel.
-  void Use(const std::shared_ptr<grpc::Channel>& channel) {
-    generation_ = connector_->generation();
-    kv_ = v1::KvService::NewStub(channel);
-    admin_ = v1::AdminService::NewStub(channel);
-  }
-
-  const Nodes nodes_;
-  Consistency consistency_;
-  const std::unique_ptr<Connector> connector_;
-  absl::Duration timeout_;
-  size_t next_ = 0;  // Of those that were not tried yet.
-  std::string endpoint_;
-  uint64_t generation_ = 0;  // The connector's when the connection was made.
-  absl::Duration renew_at_ = -absl::InfiniteDuration();  // On the steady clock.
-  std::unique_ptr<v1::KvService::Stub> kv_;
-  std::unique_ptr<v1::AdminService::Stub> admin_;
 };
 
 absl::StatusOr<std::unique_ptr<Client>> Client::Connect(const Nodes& nodes, absl::Duration timeout,
@@ -355,7 +243,7 @@ absl::StatusOr<std::unique_ptr<Client>> Client::Connect(const Nodes& nodes, absl
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Connector> connector, Connector::Open(nodes.tls_directory));
   auto connection =
       std::make_unique<Connection>(nodes, std::move(consistency), std::move(connector), timeout);
-  SLIP_RETURN_IF_ERROR(connection->ConnectNext());
+  SLIP_RETURN_IF_ERROR(connection->StartOver());
   return std::unique_ptr<Client>(new Client(std::move(connection)));
 }
 
@@ -366,18 +254,44 @@ Client::~Client() = default;
 absl::Status Client::StartOver() { return connection_->StartOver(); }
 absl::Status Client::MoveOn() { return connection_->MoveOn(); }
 
+absl::Status Client::Retry(const TimeLimit& limit, absl::FunctionRef<absl::Status()> attempt) {
+  std::string obstacle;
+  bool moves_on = false;
+  while (true) {
+    const absl::Duration begin = node::SteadyNow();
+    absl::Status status = moves_on ? MoveOn() : absl::OkStatus();
+    if (status.ok()) {
+      const bool was_retrying = std::exchange(connection_->is_retrying, true);
+      status = attempt();
+      connection_->is_retrying = was_retrying;
+      moves_on = Classify(status).try_next;
+    }
+    if (!IsTransient(status)) return status;
+    // The last call may be too short for an answer.
+    if (obstacle.empty() || !IsSilence(status)) obstacle = std::string(status.message());
+    // An attempt may have cost the node a whole digest.
+    const absl::Duration pause =
+        std::clamp(moves_on ? absl::ZeroDuration() : node::SteadyNow() - begin,
+                   absl::Milliseconds(100), absl::Seconds(1));
+    if (node::SteadyNow() + pause >= limit.deadline) {
+      return absl::DeadlineExceededError(
+          absl::StrCat("timed out after ", DescribeDuration(limit.timeout), ": ", obstacle));
+    }
+    absl::SleepFor(pause);
+  }
+}
+
 absl::Status Client::CatchUp(absl::Duration timeout) {
   v1::DigestsRequest request;
   request.set_level(v1::LEVEL_QUORUM);
-  const CallOptions call{endpoint(), std::min(timeout, connection_->timeout())};
+  const CallOptions call{endpoint(), std::min(timeout, connection_->call_timeout())};
   return Call(&v1::KvService::Stub::Digests, connection_->kv(), request, call).status();
 }
 
 absl::StatusOr<bool> Client::Renew() { return connection_->Renew(); }
 
+void Client::SetTimeout(absl::Duration timeout) { connection_->set_call_timeout(timeout); }
 const std::string& Client::endpoint() const { return connection_->endpoint(); }
-v1::AdminService::Stub& Client::admin() { return connection_->admin(); }
-absl::Duration Client::call_timeout() const { return connection_->timeout(); }
 bool Client::is_limited() const { return connection_->is_limited(); }
 
 v1::Level Client::level() const { return connection_->consistency().level(); }
@@ -385,11 +299,11 @@ v1::Level Client::level() const { return connection_->consistency().level(); }
 absl::StatusOr<v1::GetResponse> Client::Get(absl::string_view key) {
   v1::GetRequest request;
   request.set_key(std::string(key));
-  return connection_->Read(&v1::KvService::Stub::Get, request, connection_->timeout());
+  return connection_->Read(&v1::KvService::Stub::Get, request, connection_->call_timeout());
 }
 
 absl::StatusOr<v1::MultiGetResponse> Client::MultiGet(const v1::MultiGetRequest& request) {
-  return connection_->Read(&v1::KvService::Stub::MultiGet, request, connection_->timeout());
+  return connection_->Read(&v1::KvService::Stub::MultiGet, request, connection_->call_timeout());
 }
 
 absl::StatusOr<v1::PutResponse> Client::Put(const v1::PutRequest& request) {
@@ -439,7 +353,7 @@ absl::StatusOr<v1::ExplainResponse> Client::Explain(absl::string_view key) {
   v1::ExplainRequest request;
   request.set_key(std::string(key));
   absl::StatusOr<v1::ExplainResponse> response =
-      connection_->AskAdmin(&v1::AdminService::Stub::Explain, request, absl::InfiniteDuration());
+      connection_->AskAdmin(&v1::AdminService::Stub::Explain, request);
   SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), "cannot explain keys"));
   return response;
 }
@@ -455,30 +369,25 @@ absl::StatusOr<Client::PrefixRoot> Client::RootOfPrefix(absl::string_view prefix
 }
 
 absl::StatusOr<v1::ListEdgesResponse> Client::ListEdges(const v1::ListEdgesRequest& request) {
-  const auto response =
-      connection_->AskAdmin(&v1::AdminService::Stub::ListEdges, request, absl::InfiniteDuration());
+  const auto response = connection_->AskAdmin(&v1::AdminService::Stub::ListEdges, request);
   return response.ok() ? response : IfEarlier(response.status(), endpoint(), kLacksMirrors);
 }
 
 absl::Status Client::ReportFolder(const v1::FolderReport& report) {
   v1::ReportFolderRequest request;
   *request.mutable_report() = report;
-  return connection_
-      ->AskAdmin(&v1::AdminService::Stub::ReportFolder, request, absl::InfiniteDuration())
-      .status();
+  return connection_->AskAdmin(&v1::AdminService::Stub::ReportFolder, request).status();
 }
 
 absl::StatusOr<v1::ListRolloutsResponse> Client::ListRollouts(const std::string& prefix) {
   v1::ListRolloutsRequest request;
   request.set_prefix(prefix);
-  const auto response = connection_->AskAdmin(&v1::AdminService::Stub::ListRollouts, request,
-                                              absl::InfiniteDuration());
+  const auto response = connection_->AskAdmin(&v1::AdminService::Stub::ListRollouts, request);
   return response.ok() ? response : IfEarlier(response.status(), endpoint(), "knows no rollouts");
 }
 
 absl::StatusOr<v1::StatusResponse> Client::Status() {
-  return connection_->AskAdmin(&v1::AdminService::Stub::Status, v1::StatusRequest(),
-                               absl::InfiniteDuration());
+  return connection_->AskAdmin(&v1::AdminService::Stub::Status, v1::StatusRequest());
 }
 
 absl::StatusOr<v1::MembersResponse> Client::Members(absl::Duration timeout) {
@@ -502,19 +411,20 @@ absl::StatusOr<v1::RootResponse> Client::Root(absl::Duration timeout,
 absl::StatusOr<v1::ProveResponse> Client::Prove(absl::string_view key) {
   v1::ProveRequest request;
   request.set_key(std::string(key));
-  return connection_->AskAdmin(&v1::AdminService::Stub::Prove, request, absl::InfiniteDuration());
+  return connection_->AskAdmin(&v1::AdminService::Stub::Prove, request);
 }
 
 absl::Status Client::Scan(const v1::ScanRequest& request, TakeItems take,
                           Completeness& completeness, absl::Duration timeout) {
   return connection_->ReadListing(&v1::KvService::Stub::AsyncScan, request,
-                                  std::max(timeout, connection_->timeout()), take, completeness);
+                                  std::max(timeout, connection_->call_timeout()), take,
+                                  completeness);
 }
 
 absl::Status Client::List(const v1::ListRequest& request, TakeItems take,
                           Completeness& completeness) {
-  return connection_->ReadListing(&v1::KvService::Stub::AsyncList, request, connection_->timeout(),
-                                  take, completeness);
+  return connection_->ReadListing(&v1::KvService::Stub::AsyncList, request,
+                                  connection_->call_timeout(), take, completeness);
 }
 
 absl::StatusOr<v1::ScanResponse> Client::ScanPage(const v1::ScanRequest& request) {
@@ -525,7 +435,7 @@ absl::StatusOr<v1::ScanResponse> Client::ScanPage(const v1::ScanRequest& request
     return absl::OkStatus();
   };
   SLIP_RETURN_IF_ERROR(connection_->ReadStream(&v1::KvService::Stub::AsyncScan, request,
-                                               Effect::kNone, connection_->timeout(), add));
+                                               Effect::kNone, connection_->call_timeout(), add));
   return page;
 }
 
@@ -535,7 +445,7 @@ absl::Status Client::Watch(const v1::WatchRequest& request,
   absl::string_view lack = "cannot watch keys";
   const absl::Status status = connection_->ReadStream(
       &v1::KvService::Stub::AsyncWatch, request, Effect::kNone,
-      connection_->timeout() + kWatchSilence, [&](const v1::WatchResponse& response) {
+      connection_->call_timeout() + kWatchSilence, [&](const v1::WatchResponse& response) {
         if (request.expiry() && !response.expiry()) {
           lack = "cannot tell of expiry";
           return absl::UnimplementedError(lack);
@@ -544,7 +454,7 @@ absl::Status Client::Watch(const v1::WatchRequest& request,
         return goes_on ? absl::OkStatus() : absl::CancelledError();
       });
   if (!goes_on) return absl::OkStatus();
-  if (status.ok()) return absl::UnavailableError(absl::StrCat(endpoint(), " ended the watch"));
+  if (status.ok()) return MarkAsOfCall(absl::UnavailableError(endpoint() + " ended the watch"));
   return IfEarlier(status, endpoint(), lack);
 }
 
@@ -555,14 +465,21 @@ absl::Status Client::DeleteRange(const v1::KeyRange& range,
   // Without a level, the caller says how far it came.
   const Effect effect =
       connection_->write_effect() == Effect::kWrite ? Effect::kNone : Effect::kWriteAtLevel;
-  // No version settles a range: its deletes may all last while keys are left.
-  return connection_->ReadStream(&v1::KvService::Stub::AsyncDeleteRange,
-                                 connection_->consistency().Attach(request), effect,
-                                 connection_->Silence(connection_->timeout()),
-                                 [&](const v1::DeleteRangeResponse& response) -> absl::Status {
-                                   SLIP_RETURN_IF_ERROR(connection_->Keep(response.token()));
-                                   return take(response.deleted_count());
-                                 });
+  uint64_t earlier_count = 0;  // Of the nodes that have failed.
+  while (true) {
+    uint64_t count = 0;
+    // No version settles a range: its deletes may all last while keys are left.
+    const absl::Status status = connection_->ReadStream(
+        &v1::KvService::Stub::AsyncDeleteRange, connection_->consistency().Attach(request), effect,
+        connection_->Silence(connection_->call_timeout()),
+        [&](const v1::DeleteRangeResponse& response) -> absl::Status {
+          SLIP_RETURN_IF_ERROR(connection_->Keep(response.token()));
+          count = response.deleted_count();
+          return take(earlier_count + count);
+        });
+    if (!connection_->Leave(status, Effect::kNone)) return status;
+    earlier_count += count;
+  }
 }
 
 absl::Status Client::Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next,
@@ -570,25 +487,67 @@ absl::Status Client::Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next
   Consistency& consistency = connection_->consistency();
   const auto next_with_consistency = [&](v1::PipelineRequest& group) {
     if (!next(group)) return false;
-    group = consistency.Attach(std::move(group));
+    group = connection_->Adapt(consistency.Attach(std::move(group)));
     return true;
   };
+  bool is_given_up = false;  // By `take`, whose errors are no reason to ask another node.
   const auto note_and_take = [&](const v1::PipelineResponse& response) -> absl::Status {
     SLIP_RETURN_IF_ERROR(consistency.Note(response.token()));
-    return take(response);
+    if (connection_->has_next()) SLIP_RETURN_IF_ERROR(FindTroubleOfNode(response));
+    const absl::Status taken = take(response);
+    is_given_up = !taken.ok();
+    return taken;
   };
-  connection_->LeaveUnfit();
-  // A node that refuses the certificate has done none of the groups that it has not answered.
+  // Done twice and in order, the groups leave the same keys.
   std::deque<v1::PipelineRequest> unanswered;
   absl::Status status;
   do {
-    status = RunPipeline(
-        connection_->kv(),
-        {endpoint(), connection_->Silence(connection_->timeout()), connection_->write_effect()},
-        unanswered, next_with_consistency, note_and_take);
-  } while (connection_->RenewAfter(status));
+    for (v1::PipelineRequest& group : unanswered) group = connection_->Adapt(std::move(group));
+    status = RunPipeline(connection_->kv(),
+                         {endpoint(), connection_->Silence(connection_->call_timeout()),
+                          connection_->write_effect()},
+                         unanswered, next_with_consistency, note_and_take);
+  } while (!is_given_up && connection_->Leave(status, Effect::kNone));
   status.Update(consistency.Save());
   return status;
+}
+
+absl::StatusOr<v1::CompareMirrorResponse> Client::CompareMirror(absl::string_view prefix,
+                                                                absl::Duration timeout) {
+  v1::CompareMirrorRequest request;
+  request.set_prefix(std::string(prefix));
+  return Call(&v1::AdminService::Stub::CompareMirror, connection_->admin(), request,
+              {endpoint(), timeout});
+}
+
+absl::Status Client::ResumeMirror(const v1::ResumeMirrorRequest& request) {
+  const CallOptions call{endpoint(), connection_->call_timeout()};
+  return Call(&v1::AdminService::Stub::ResumeMirror, connection_->admin(), request, call).status();
+}
+
+absl::StatusOr<v1::SaveSnapshotResponse> Client::SaveSnapshot(
+    const v1::SaveSnapshotRequest& request, absl::Duration timeout) {
+  return Call(&v1::AdminService::Stub::SaveSnapshot, connection_->admin(), request,
+              {endpoint(), timeout});
+}
+
+absl::Time Client::Now() {
+  if (!clock_offset_.has_value()) {
+    const v1::StatusResponse status =
+        Call(&v1::AdminService::Stub::Status, connection_->admin(), v1::StatusRequest(),
+             {endpoint(), connection_->call_timeout()})
+            .value_or(v1::StatusResponse());
+    const absl::Time theirs = absl::FromUnixMillis(static_cast<int64_t>(status.clock_ms()));
+    clock_offset_ = status.clock_ms() == 0 ? absl::ZeroDuration() : theirs - absl::Now();
+  }
+  return absl::Now() + *clock_offset_;
+}
+
+absl::Status Client::FailOver(const v1::FailOverRequest& request) {
+  const CallOptions call{endpoint(), connection_->call_timeout()};
+  return IfEarlier(
+      Call(&v1::AdminService::Stub::FailOver, connection_->admin(), request, call).status(),
+      endpoint(), "knows no Redis groups");
 }
 
 absl::Status Client::WithHowToSettle(const absl::Status& status) const {

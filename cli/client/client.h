@@ -6,7 +6,9 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -18,7 +20,6 @@
 #include "cli/client/consistency.h"
 #include "cli/terminal/session.h"
 #include "google/protobuf/repeated_ptr_field.h"
-#include "slipstream/v1/admin.grpc.pb.h"
 #include "slipstream/v1/admin.pb.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -34,12 +35,15 @@ inline constexpr absl::Duration kSerialTimeout = absl::Seconds(5);
 // How long to wait for a count of keys when nothing else is said.
 inline constexpr absl::Duration kCountTimeout = absl::Minutes(10);
 
-// Speaks to the first of some endpoints that can be reached, and to the next one when that node
-// leaves: a call that it cannot have done (all reads, and writes that it refused because of that)
-// is made again there. So is a call that the node, of an earlier version, does not know:
-// UNIMPLEMENTED says that no endpoint does. Other errors are the server's, with its reason
-// (base::ReasonOf), or UNAVAILABLE for a lost connection and DEADLINE_EXCEEDED when no answer came
-// in time.
+struct TimeLimit {
+  absl::Duration deadline;  // On the steady clock.
+  absl::Duration timeout;   // What the user has asked for, as a message names it.
+};
+
+// Speaks to the first of some endpoints that can be reached. A call that IsForAnotherNode is made
+// again at the next one, so UNIMPLEMENTED says that no endpoint knows it. Other errors are the
+// server's, with its reason (base::ReasonOf), or UNAVAILABLE for a lost connection and
+// DEADLINE_EXCEEDED when no answer came in time.
 //
 // Each new connection has the certificates of that moment. A call that is refused for an old one is
 // made again with the new one.
@@ -61,6 +65,10 @@ class Client {
   // later calls bear with. UNIMPLEMENTED if those that answer are too old for `consistency`.
   static absl::StatusOr<std::unique_ptr<Client>> Connect(const Nodes& nodes, absl::Duration timeout,
                                                          Consistency consistency = {});
+  static absl::StatusOr<std::unique_ptr<Client>> Connect(const Session& session,
+                                                         Consistency consistency = {}) {
+    return Connect(session.nodes, session.timeout, std::move(consistency));
+  }
   ~Client();
 
   // Connects to the first endpoint that can be reached, as Connect did: for another call, when none
@@ -70,6 +78,16 @@ class Client {
   // Connects to the next endpoint that can be reached; after the last, to the first. If the present
   // one is a name of several nodes, its next turn begins with another of them.
   absl::Status MoveOn();
+  // Repeats `attempt` while its error IsTransient, at the next endpoint after that of a node.
+  // DEADLINE_EXCEEDED with the last error's words once `limit` is over.
+  absl::Status Retry(const TimeLimit& limit, absl::FunctionRef<absl::Status()> attempt);
+  // The same for an `attempt` that returns an absl::StatusOr.
+  template <typename Attempt>
+  auto Await(const TimeLimit& limit, Attempt attempt) {
+    decltype(attempt()) result;
+    const absl::Status status = Retry(limit, [&] { return (result = attempt()).status(); });
+    return status.ok() ? result : status;
+  }
   // Has this node, and no other, get within `timeout` all that a majority has.
   absl::Status CatchUp(absl::Duration timeout);
 
@@ -78,10 +96,14 @@ class Client {
   // connection stays.
   absl::StatusOr<bool> Renew();
 
+  void SetTimeout(absl::Duration timeout);
+
   // The endpoint that is asked.
   const std::string& endpoint() const;
   // Whether the certificate is limited to prefixes. Then Status is short, and Scan is refused.
   bool is_limited() const;
+  // By the clock of the node that was asked first, or else by that of this machine.
+  absl::Time Now();
   // The level of calls about keys.
   v1::Level level() const;
 
@@ -154,15 +176,15 @@ class Client {
                      absl::FunctionRef<bool(const v1::WatchResponse&)> take);
 
   // Has the node delete the keys of `range`. From time to time `take` hears how many deletes are
-  // durable; an error of it ends the call and is returned, when some more may have been done. No
-  // other node goes on.
+  // durable; an error of it ends the call and is returned, when some more may have been done. If
+  // the node fails, the next one goes on.
   absl::Status DeleteRange(const v1::KeyRange& range,
                            absl::FunctionRef<absl::Status(uint64_t deleted_count)> take);
 
   // Sends the groups that `next` makes until it returns false, a few of them under way at a time,
   // and hands each answer, in the order of the groups, to `take`. An error of `take` ends the call
-  // and is returned; groups under way may have been applied. A node that is no member or stale is
-  // passed by at the start; later no other node goes on.
+  // and is returned; groups under way may have been applied. If the node fails, the next one gets
+  // the groups that it has not answered, or has refused for a trouble of its own.
   absl::Status Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next,
                         absl::FunctionRef<absl::Status(const v1::PipelineResponse&)> take);
 
@@ -174,10 +196,8 @@ class Client {
 
   explicit Client(std::unique_ptr<Connection> connection);
 
-  v1::AdminService::Stub& admin();
-  absl::Duration call_timeout() const;
-
   std::unique_ptr<Connection> connection_;
+  std::optional<absl::Duration> clock_offset_;
 };
 
 }  // namespace slipstream::cli

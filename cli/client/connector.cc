@@ -10,12 +10,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
-#include "cli/client/addresses.h"
 #include "cli/client/client.h"
 #include "cli/report/connection_error.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/endpoint.h"
 #include "node/rpc/grpc_deadline.h"
+#include "node/sockets/channel.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/transport_security.h"
 #include "slipstream/v1/admin.grpc.pb.h"
@@ -36,41 +36,32 @@ constexpr absl::Duration kDialTurn = absl::Milliseconds(20);
 
 using node::DeadlineAfter;
 
-// Where a channel leads.
-struct Target {
-  std::string uri;
-  std::string endpoint;  // The node's certificate must have its host.
-};
+using Target = node::ChannelRoute;
 
 // Returns what to try for `endpoint`, in that order. gRPC 1.51 takes the addresses of a name in the
 // same order each time, so it gets them one by one from the first turn on.
 std::vector<Target> TargetsOf(const std::string& endpoint, size_t turn) {
-  if (IsUnixSocket(endpoint)) return {{.uri = endpoint, .endpoint = endpoint}};
+  if (IsUnixSocket(endpoint)) return {{.endpoint = endpoint}};
   const std::vector<std::string> uris =
-      turn == 0 ? std::vector<std::string>() : AddressesOf(endpoint);
-  if (uris.size() < 2) return {{.uri = "dns:///" + endpoint, .endpoint = endpoint}};
+      turn == 0 ? std::vector<std::string>() : node::AddressesOf(endpoint);
+  if (uris.size() < 2) return {{.endpoint = endpoint}};
   std::vector<Target> targets;
   for (size_t i = 0; i < uris.size(); ++i) {
-    targets.push_back({.uri = uris[(turn + i) % uris.size()], .endpoint = endpoint});
+    targets.push_back({.endpoint = endpoint, .address = uris[(turn + i) % uris.size()]});
   }
   return targets;
 }
 
-std::shared_ptr<grpc::Channel> MakeChannel(
+std::shared_ptr<grpc::Channel> ChannelTo(
     const Target& target, const std::shared_ptr<grpc::ChannelCredentials>& credentials) {
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(kMessageBytesMax);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveTimeMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-  // A proxy for the web that the environment names is no way to a database.
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  // A new channel is to make a new attempt, not to share the failure of the last.
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  if (IsUnixSocket(target.endpoint))
-    return grpc::CreateCustomChannel(target.uri, grpc::InsecureChannelCredentials(), arguments);
-  arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, target.endpoint);
-  return grpc::CreateCustomChannel(target.uri, credentials, arguments);
+  return node::MakeChannel(
+      target, IsUnixSocket(target.endpoint) ? grpc::InsecureChannelCredentials() : credentials,
+      arguments);
 }
 
 // Returns why a channel that has failed has done so; OK if it has recovered. gRPC tells only
@@ -91,7 +82,7 @@ class Dial {
         credentials_(std::move(credentials)),
         timeout_(timeout),
         ends_at_(node::SteadyNow() + timeout),
-        channel_(MakeChannel(target_, credentials_)) {}
+        channel_(ChannelTo(target_, credentials_)) {}
 
   // Waits for `patience` at most, and returns whether the channel is ready. UNAVAILABLE with the
   // cause alone, in words, if it never will be.
@@ -111,7 +102,7 @@ class Dial {
     if (failure.ok()) return true;
     if (HasKnownCause(failure.error_message()) || ++failure_count_ == kConnectAttemptsMax)
       return absl::UnavailableError(ExplainConnectionFailure(failure.error_message()));
-    channel_ = MakeChannel(target_, credentials_);
+    channel_ = ChannelTo(target_, credentials_);
     return false;
   }
 

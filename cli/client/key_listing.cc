@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "cli/client/outcome.h"
+#include "cli/client/classify.h"
 
 namespace slipstream::cli {
 namespace {
@@ -19,8 +19,8 @@ absl::Status PreferCurrentNode(Client& client, const Nodes& nodes) {
   for (size_t left = nodes.endpoints.size(); left > 0; --left) {
     const absl::Status status = client.CatchUp(kCatchUpTime);
     // Any other error is of a node that cannot be asked, or the command meets it too.
-    const bool is_behind = IsRefusalOfConsistency(status) || IsTransient(status);
-    if (!is_behind || nodes.endpoints.size() == 1) break;
+    if (!Classify(status).try_next || absl::IsUnimplemented(status) || nodes.endpoints.size() == 1)
+      break;
     SLIP_RETURN_IF_ERROR(client.MoveOn());
   }
   return absl::OkStatus();

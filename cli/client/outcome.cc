@@ -47,13 +47,6 @@ bool IsRefusalOfConsistency(const absl::Status& status) {
          reason == gossip::kReasonNotAMember || reason == gossip::kReasonNodeStale;
 }
 
-bool IsTransient(const absl::Status& status) {
-  const std::string reason = base::ReasonOf(status);
-  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
-         absl::IsCancelled(status) || reason == base::kReasonTooBusy ||
-         reason == gossip::kReasonOutcomeUnknown;
-}
-
 std::string DescribeError(const absl::Status& status) {
   const std::string reason = base::ReasonOf(status);
   return absl::StrCat(status.message().substr(0, status.message().find('\n')),

@@ -20,9 +20,6 @@ std::string FlagsFor(v1::Level level, const Nodes& nodes);
 // as the node is no member or stale.
 bool IsRefusalOfConsistency(const absl::Status& status);
 
-// Returns whether another node, or the same one later, may answer a call that ended so.
-bool IsTransient(const absl::Status& status);
-
 // Returns the first line of the message, and the reason.
 std::string DescribeError(const absl::Status& status);
 

@@ -7,7 +7,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "base/error_reason.h"
 #include "cli/client/call_events.h"
+#include "cli/client/classify.h"
+#include "cli/terminal/error_message.h"
+#include "cli/terminal/text.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::cli {
@@ -35,7 +39,7 @@ class PipelineLoop {
   // error here: finishing the call tells what broke it.
   absl::Status Run(Next next, Take take);
   // Whether all groups were sent and answered.
-  bool is_complete() const { return all_sent_ && sent_at_.empty(); }
+  bool is_complete() const { return all_sent_ && unanswered_.empty(); }
 
  private:
   // Sends the next group if there is room for one more.
@@ -104,9 +108,11 @@ bool PipelineLoop::Advance(Take take, absl::Status& status) {
     const bool is_prompt = node::SteadyNow() - sent_at_.front() < kPromptMax;
     window_ = std::clamp(is_prompt ? window_ + 1 : window_ - 1, kWindowMin, kWindowMax);
     sent_at_.pop_front();
+    status = take(response_);
+  }
+  if (event.ok && status.ok()) {
     spare_ = std::move(unanswered_.front());
     unanswered_.pop_front();
-    status = take(response_);
   }
   return event.ok;
 }
@@ -127,8 +133,19 @@ absl::Status RunPipeline(v1::KvService::Stub& kv, const CallOptions& call,
   // Nothing depends on how a call ends that has answered all.
   if (loop.is_complete()) return status;
   status.Update(events.timed_out() ? NoAnswerError(call) : ErrorOf(finished, context, call));
-  status.Update(absl::UnavailableError(absl::StrCat(call.endpoint, " ended the stream early")));
+  status.Update(
+      MarkAsOfCall(absl::UnavailableError(absl::StrCat(call.endpoint, " ended the stream early"))));
   return status;
+}
+
+absl::Status FindTroubleOfNode(const v1::PipelineResponse& response) {
+  for (const v1::PipelineResponse::Result& result : response.results()) {
+    if (result.reason().empty()) continue;
+    absl::Status status = base::WithReason(
+        {static_cast<absl::StatusCode>(result.code()), Escape(result.message())}, result.reason());
+    if (Classify(status).try_next) return status;
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace slipstream::cli

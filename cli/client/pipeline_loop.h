@@ -20,6 +20,9 @@ absl::Status RunPipeline(v1::KvService::Stub& kv, const CallOptions& call,
                          absl::FunctionRef<bool(v1::PipelineRequest&)> next,
                          absl::FunctionRef<absl::Status(const v1::PipelineResponse&)> take);
 
+// Returns the first error in `response` that another node may not have.
+absl::Status FindTroubleOfNode(const v1::PipelineResponse& response);
+
 }  // namespace slipstream::cli
 
 #endif  // SLIPSTREAM_CLI_CLIENT_PIPELINE_LOOP_H_

@@ -189,8 +189,9 @@ absl::StatusOr<std::unique_ptr<FetchCall>> FetchCall::Begin(const FetchCallOptio
   const absl::StatusOr<std::shared_ptr<grpc::Channel>> channel =
       connector->Connect(options.endpoint, options.connect_timeout);
   if (!channel.ok()) {
-    return WithMessage(channel.status(), absl::StrCat("cannot reach ", options.endpoint, ": ",
-                                                      channel.status().message()));
+    return WithMessage(
+        MarkAsOfCall(channel.status()),
+        absl::StrCat("cannot reach ", options.endpoint, ": ", channel.status().message()));
   }
   auto call = std::make_unique<GrpcFetchCall>(options, std::move(connector), *channel);
   const absl::Status status = call->Start();

@@ -12,9 +12,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client/backup_node.h"
+#include "cli/client/classify.h"
 #include "cli/client/client.h"
 #include "cli/client/key_listing.h"
 #include "cli/fetch/fetch_call.h"
@@ -34,18 +34,6 @@ namespace {
 constexpr absl::Duration kTick = absl::Milliseconds(10);
 // Well below the least silence that a node bears with, which is 1 s.
 constexpr uint64_t kTicksPerKeepAlive = 20;
-
-// Whether the node, or the way to it, may be well again in a moment.
-bool MayPass(const absl::Status& status) {
-  const std::string reason = base::ReasonOf(status);
-  if (!reason.empty()) {
-    return reason == base::kReasonDraining || reason == base::kReasonSnapshotBusy ||
-           reason == base::kReasonTooBusy;
-  }
-  // gRPC tells of a stream that was reset by the last two.
-  return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status) ||
-         absl::IsCancelled(status) || absl::IsInternal(status);
-}
 
 void PutFirst(const std::string& endpoint, Nodes& nodes) {
   std::stable_partition(nodes.endpoints.begin(), nodes.endpoints.end(),
@@ -127,9 +115,7 @@ class FetchRun {
         call->reset();
         if (failure.ok() || absl::IsDataLoss(failure)) return Abandon(fetched.status());
       }
-      // A node that has just started again is recovering for a moment.
-      const bool may_pass = MayPass(failure) || absl::IsUnavailable(failure);
-      if (!may_pass || retry == kFetchRetriesMax) {
+      if (!IsTransient(failure) || retry == kFetchRetriesMax) {
         session_.error << "slipctl: " << WhatStays() << "\n";
         return failure;
       }
@@ -169,16 +155,12 @@ class FetchRun {
     SLIP_RETURN_IF_ERROR(ChooseNode(*client));
     absl::StatusOr<std::unique_ptr<FetchCall>> call;
     const auto ask = [&](node::IfBehind if_behind) -> absl::Status {
-      for (size_t asked_count = 1;; ++asked_count) {
-        call = FetchCall::Begin({.endpoint = client->endpoint(),
-                                 .tls_directory = nodes_.tls_directory,
-                                 .connect_timeout = connect_timeout,
-                                 .timeout = session_.timeout,
-                                 .if_behind = if_behind});
-        const bool is_for_another = MayPass(call.status()) || absl::IsUnimplemented(call.status());
-        if (!is_for_another || asked_count == nodes_.endpoints.size()) return call.status();
-        SLIP_RETURN_IF_ERROR(client->MoveOn());
-      }
+      call = FetchCall::Begin({.endpoint = client->endpoint(),
+                               .tls_directory = nodes_.tls_directory,
+                               .connect_timeout = connect_timeout,
+                               .timeout = session_.timeout,
+                               .if_behind = if_behind});
+      return call.status();
     };
     SLIP_RETURN_IF_ERROR(AskNodesForBackup(*client, session_, if_behind_, ask));
     PutFirst(client->endpoint(), nodes_);

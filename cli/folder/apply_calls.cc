@@ -13,6 +13,7 @@
 #include "cli/client/outcome.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/text.h"
+#include "node/threads/real_clock.h"
 
 namespace slipstream::cli {
 namespace {
@@ -59,15 +60,13 @@ ApplyCalls::ApplyCalls(std::string prefix, std::unique_ptr<Client> client, Sessi
       call_timeout_(FirstCallTimeout(*session)),
       client_(std::move(client)) {}
 
-absl::Status ApplyCalls::MoveOn(const absl::Status& failure) {
-  SLIP_RETURN_IF_ERROR(client_->MoveOn());
-  if (!absl::IsDeadlineExceeded(failure) || call_timeout_ >= session_.timeout)
-    return absl::OkStatus();
+absl::Status ApplyCalls::Retry(absl::FunctionRef<absl::Status()> attempt) {
+  return client_->Retry({node::SteadyNow() + session_.timeout, session_.timeout}, attempt);
+}
+
+void ApplyCalls::DoubleTimeout() {
   call_timeout_ = std::min(2 * call_timeout_, session_.timeout);
-  Nodes nodes = session_.nodes;
-  absl::c_rotate(nodes.endpoints, absl::c_find(nodes.endpoints, client_->endpoint()));
-  SLIP_ASSIGN_OR_RETURN(client_, ConnectForApply(v1::LEVEL_QUORUM, nodes, call_timeout_));
-  return absl::OkStatus();
+  client_->SetTimeout(call_timeout_);
 }
 
 absl::StatusOr<HeldKeys> ApplyCalls::Read() {

@@ -24,8 +24,9 @@ class ApplyCalls {
   // `session` must outlive the result.
   static absl::StatusOr<std::unique_ptr<ApplyCalls>> Connect(std::string prefix, Session* session);
 
-  // Goes to the next endpoint after `failure`. If that was silence, later calls get twice the time.
-  absl::Status MoveOn(const absl::Status& failure);
+  // As Client::Retry, for the session's timeout.
+  absl::Status Retry(absl::FunctionRef<absl::Status()> attempt);
+  void DoubleTimeout();
 
   // Returns the keys as a majority has them.
   absl::StatusOr<HeldKeys> Read();

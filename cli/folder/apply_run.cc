@@ -15,11 +15,11 @@
 #include "absl/time/clock.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "cli/client/classify.h"
 #include "cli/client/outcome.h"
 #include "cli/folder/apply_calls.h"
 #include "cli/folder/broken_pipe.h"
 #include "cli/folder/source_folder.h"
-#include "cli/mirror/poll.h"
 #include "cli/mirror/rollout.h"
 #include "cli/report/rollout_report.h"
 #include "cli/rollout/rollout_run.h"
@@ -43,10 +43,6 @@ absl::StatusOr<std::string> WhoApplies(const Nodes& nodes) {
   SLIP_ASSIGN_OR_RETURN(const auto security,
                         node::TransportSecurity::Open(nodes.tls_directory, absl::Now()));
   return absl::StrCat(who, " as ", security->credentials()->identity().name);
-}
-
-bool IsOfOneNode(const absl::Status& error) {
-  return IsTransient(error) || base::ReasonOf(error) == base::kReasonDiskFull;
 }
 
 // Not thread-safe.
@@ -79,14 +75,16 @@ class ApplyRun {
   absl::Status Persist(absl::FunctionRef<absl::Status()> attempt) {
     absl::Status last;
     std::set<absl::StatusCode> told;
-    const absl::Status polled = Poll(node::SteadyNow() + session_.timeout, session_, [&] {
-      last = IsOfOneNode(last) ? calls_->MoveOn(last) : absl::OkStatus();
-      if (last.ok()) last = attempt();
-      const bool may_pass = IsOfOneNode(last) || (absl::IsAborted(last) && !is_overtaken_);
+    const absl::Status polled = calls_->Retry([&] {
+      last = attempt();
+      const bool is_of_node = IsTransient(last) || base::ReasonOf(last) == base::kReasonDiskFull;
+      const bool may_pass = is_of_node || (absl::IsAborted(last) && !is_overtaken_);
       if (!may_pass || calls_->is_interrupted()) return absl::OkStatus();
       if (told.insert(last.code()).second)
         session_.error << "slipctl: " << DescribeError(last) << "; trying again\n";
-      return absl::UnavailableError(DescribeError(last));
+      if (absl::IsDeadlineExceeded(last)) calls_->DoubleTimeout();
+      const absl::Status status = absl::UnavailableError(DescribeError(last));
+      return is_of_node ? MarkAsOfCall(status) : status;
     });
     return polled.ok() ? last : polled;
   }
@@ -151,13 +149,11 @@ class ApplyRun {
   }
 
   absl::Status Ask() {
-    if (!CanAsk()) {
-      ShowPlan();
-      return UsageError("nothing was changed: there is no terminal to ask at; add --yes");
-    }
-    session_.error << ApplyPlanText(plan_) << "\n";
-    is_confirmed_ = IsAnsweredYes("Go on?", session_.in, session_.error);
-    return is_confirmed_ ? absl::OkStatus() : absl::CancelledError("nothing was changed");
+    if (!CanAsk()) ShowPlan();
+    SLIP_RETURN_IF_ERROR(
+        Confirm(CanAsk() ? ApplyPlanText(plan_) + "\n" : "", Consent::kAsked, session_));
+    is_confirmed_ = true;
+    return absl::OkStatus();
   }
 
   absl::Status WriteInTurn() {

@@ -13,6 +13,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
+#include "cli/client/classify.h"
 #include "cli/client/client.h"
 #include "cli/client/outcome.h"
 #include "cli/folder/broken_pipe.h"
@@ -21,7 +22,6 @@
 #include "cli/folder/key_feed.h"
 #include "cli/lock/boot_clock.h"
 #include "cli/mirror/offers.h"
-#include "cli/mirror/poll.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/error_message.h"
 #include "cli/watch/watch_run.h"
@@ -206,11 +206,9 @@ absl::Status SyncOnce(const SyncOptions& options, const Session& session, Instal
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         ConnectToCurrentNode(options.prefix, session, installer));
   std::optional<SyncedKeys> keys;
-  bool is_unanswered = false;
-  absl::Status status = Poll(node::SteadyNow() + session.timeout, session, [&]() -> absl::Status {
-    if (std::exchange(is_unanswered, true)) SLIP_RETURN_IF_ERROR(client->MoveOn());
+  const TimeLimit limit{node::SteadyNow() + session.timeout, session.timeout};
+  absl::Status status = client->Retry(limit, [&]() -> absl::Status {
     SLIP_ASSIGN_OR_RETURN(keys, ListSyncedKeys(options.prefix, *client));
-    is_unanswered = false;
     if (options.ignores_manifest) {
       absl::SleepFor(options.quiet_time);
       SLIP_RETURN_IF_ERROR(CheckUndamaged(options.prefix, session, *client));

@@ -4,6 +4,7 @@
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "cli/client/classify.h"
 #include "cli/client/outcome.h"
 #include "cli/lock/boot_clock.h"
 #include "cli/terminal/duration.h"

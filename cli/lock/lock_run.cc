@@ -12,6 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "cli/client/classify.h"
 #include "cli/client/client.h"
 #include "cli/client/outcome.h"
 #include "cli/lock/boot_clock.h"

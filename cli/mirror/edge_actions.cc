@@ -8,10 +8,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "cli/mirror/confirm.h"
-#include "cli/mirror/poll.h"
 #include "cli/report/mirror_report.h"
 #include "cli/terminal/paint.h"
+#include "cli/terminal/question.h"
 #include "cli/terminal/table.h"
 #include "cli/terminal/text.h"
 #include "node/mirror/state/prefixes.h"
@@ -86,10 +85,10 @@ bool IsKept(const std::string& prefix, Client& client) {
 // A resume that deletes keys needs consent.
 absl::Status ConfirmResume(const v1::MirrorStatus& mirror, Consent consent, Session& session) {
   return Confirm(
-      absl::StrCat(mirror.uploads() ? "The hub" : "This edge", " will lose each key and value in ",
-                   Quote(mirror.prefix()), " that ",
-                   mirror.uploads() ? "this edge lacks, or has fetched beside keys of its own."
-                                    : "the hub lacks."),
+      Wrap(absl::StrCat(mirror.uploads() ? "The hub" : "This edge",
+                        " will lose each key and value in ", Quote(mirror.prefix()), " that ",
+                        mirror.uploads() ? "this edge lacks, or has fetched beside keys of its own."
+                                         : "the hub lacks.")),
       consent, session);
 }
 
@@ -99,13 +98,15 @@ absl::Status ResumeAndAwait(v1::ResumeMirrorRequest request, uint64_t since_ms, 
   const auto look = [&] { return CheckCaughtUp(request.prefix(), since_ms, client).status(); };
   while (true) {
     SLIP_RETURN_IF_ERROR(client.ResumeMirror(request));
-    absl::Status outcome = Poll(node::SteadyNow() + session.timeout, session, look);
+    absl::Status outcome =
+        client.Retry({node::SteadyNow() + session.timeout, session.timeout}, look);
     if (!absl::IsFailedPrecondition(outcome) || !request.asks_first()) return outcome;
     SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, StatusOfEdge(client));
     const v1::MirrorStatus mirror =
         FindStopped(status, request.prefix()).value_or(v1::MirrorStatus());
     if (mirror.doomed_key_count() == 0) return outcome;
-    SLIP_RETURN_IF_ERROR(Confirm(DescribeDoomed(mirror, "this edge"), Consent::kAsked, session));
+    SLIP_RETURN_IF_ERROR(
+        Confirm(Wrap(DescribeDoomed(mirror, "this edge")), Consent::kAsked, session));
     request.set_asks_first(false);
   }
 }
@@ -113,8 +114,7 @@ absl::Status ResumeAndAwait(v1::ResumeMirrorRequest request, uint64_t since_ms, 
 }  // namespace
 
 absl::StatusOr<ExitCode> ShowRootOfPrefix(const std::string& prefix, Session& session) {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session));
   const absl::Duration timeout = session.is_timeout_given ? session.timeout : kPrefixRootTimeout;
   const absl::StatusOr<v1::CompareMirrorResponse> both = client->CompareMirror(prefix, timeout);
   SLIP_ASSIGN_OR_RETURN(const Client::PrefixRoot root, both.ok()
@@ -156,7 +156,9 @@ absl::StatusOr<ExitCode> ShowRootOfPrefix(const std::string& prefix, Session& se
 
 absl::StatusOr<ExitCode> AwaitMirrors(const std::string& prefix, absl::Duration deadline,
                                       Client& client, Session& session) {
-  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, StatusOfEdge(client));
+  SLIP_ASSIGN_OR_RETURN(
+      const v1::StatusResponse status,
+      client.Await({deadline, session.timeout}, [&] { return StatusOfEdge(client); }));
   Json all = Json::array();
   for (v1::MirrorStatus mirror : status.mirrors()) {
     if (!node::PrefixesOverlap(mirror.prefix(), prefix)) continue;
@@ -172,7 +174,7 @@ absl::StatusOr<ExitCode> AwaitMirrors(const std::string& prefix, absl::Duration 
       return absl::UnavailableError(
           absl::StrCat("the roots of ", Quote(mirror.prefix()), " differ"));
     };
-    SLIP_RETURN_IF_ERROR(Poll(deadline, session, look));
+    SLIP_RETURN_IF_ERROR(client.Retry({deadline, session.timeout}, look));
     Json& json = all.emplace_back(mirror.keeps() ? Json{{"keeps", true}} : DigestJson(both.edge()));
     AddKey(mirror.prefix(), json, "prefix");
     if (session.format != OutputFormat::kTable) continue;

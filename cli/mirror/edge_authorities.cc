@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <ostream>
 #include <string>
 #include <vector>
@@ -57,8 +56,7 @@ UnreadyEdges FindUnready(const std::map<std::string, bool>& edges,
 absl::Status CheckEdges(const std::map<std::string, bool>& edges,
                         const node::Certificate& authority, EdgeNeed need, const Session& session,
                         std::ostream& notes) {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> hub,
-                        Client::Connect(session.nodes, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const auto hub, Client::Connect(session));
   SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, hub->ListEdges());
   const UnreadyEdges unready = FindUnready(edges, fleet, authority.key_id(), need);
   const absl::string_view lack =

@@ -198,8 +198,7 @@ absl::StatusOr<ExitCode> RemoveAnchors(const std::vector<node::MirroredPrefix>& 
 }
 
 absl::StatusOr<ExitCode> ListMirrors(Session& session) {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session));
   SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, client->ListEdges());
   SLIP_ASSIGN_OR_RETURN(const Offers offers, ReadOffers(*client));
   Json prefixes = Json::array();

@@ -18,12 +18,11 @@
 #include "absl/time/time.h"
 #include "base/check.h"
 #include "base/status_macros.h"
-#include "cli/mirror/confirm.h"
 #include "cli/mirror/offers.h"
-#include "cli/mirror/poll.h"
 #include "cli/report/fleet_report.h"
 #include "cli/report/mirror_report.h"
 #include "cli/terminal/duration.h"
+#include "cli/terminal/question.h"
 #include "cli/terminal/text.h"
 #include "google/protobuf/util/json_util.h"
 #include "node/threads/real_clock.h"
@@ -249,7 +248,7 @@ absl::Status AskQuestions(const std::vector<Stop>& stops, ResumeWish& wish, Sess
     SLIP_ASSIGN_OR_RETURN(wish.side, AskForSide(stops, session));
   }
   if (deletions.empty()) return absl::OkStatus();
-  SLIP_RETURN_IF_ERROR(Confirm(absl::StrJoin(deletions, " "), wish.consent, session));
+  SLIP_RETURN_IF_ERROR(Confirm(Wrap(absl::StrJoin(deletions, " ")), wish.consent, session));
   wish.consent = Consent::kGiven;
   return absl::OkStatus();
 }
@@ -295,7 +294,7 @@ absl::StatusOr<ExitCode> ResumeEdges(const ResumeWish& wish, Session& session) {
   SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, client->ListEdges());
   SLIP_ASSIGN_OR_RETURN(std::vector<Stop> stops, FindStops(wish, fleet, session));
   if (const std::string said = DescribeConsequences(stops, wish.side, fleet); !said.empty())
-    SLIP_RETURN_IF_ERROR(Confirm(said, wish.consent, session));
+    SLIP_RETURN_IF_ERROR(Confirm(Wrap(said), wish.consent, session));
   TellOfSlowEdges(stops, session);
   for (ResumeWish answered = wish;;) {
     for (Stop& stop : stops) {
@@ -303,7 +302,8 @@ absl::StatusOr<ExitCode> ResumeEdges(const ResumeWish& wish, Session& session) {
       if (!stop.is_over && stop.IsAnsweredBy(answered))
         SLIP_RETURN_IF_ERROR(Order(answered, fleet.clock_ms(), stop, *client, *serial));
     }
-    SLIP_RETURN_IF_ERROR(Poll(deadline, session, [&] { return LookAtStops(stops, *client); }));
+    SLIP_RETURN_IF_ERROR(
+        client->Retry({deadline, session.timeout}, [&] { return LookAtStops(stops, *client); }));
     if (std::none_of(stops.begin(), stops.end(), [](const Stop& s) { return s.has_question(); }))
       return ReportStops(stops, *client, session);
     SLIP_RETURN_IF_ERROR(AskQuestions(stops, answered, session));

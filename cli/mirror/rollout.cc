@@ -11,7 +11,6 @@
 #include "base/status_macros.h"
 #include "cli/mirror/edge_actions.h"
 #include "cli/mirror/offers.h"
-#include "cli/mirror/poll.h"
 #include "cli/report/fleet_report.h"
 #include "cli/terminal/text.h"
 
@@ -33,11 +32,8 @@ class Rollout {
 
   // UNAVAILABLE while an edge may still come to agree. `hub` is at QUORUM.
   absl::Status Look(Client& hub) {
-    // A call moves on by itself, but not from the last endpoint, nor from a silent one.
-    if (std::exchange(is_unanswered_, true)) SLIP_RETURN_IF_ERROR(hub.MoveOn());
     if (hub.endpoint() != caught_up_) SLIP_RETURN_IF_ERROR(CatchUp(hub));
     SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, hub.ListEdges(request_));
-    is_unanswered_ = false;
     if (hub.endpoint() != caught_up_) return absl::UnavailableError("the hub's node has left");
     if (fleet.clock_ms() == 0) {
       return absl::UnimplementedError(absl::StrCat(
@@ -116,7 +112,6 @@ class Rollout {
 
   const std::string prefix_;
   v1::ListEdgesRequest request_;
-  bool is_unanswered_ = false;    // The last look.
   std::string caught_up_;         // The endpoint.
   uint64_t since_ms_ = 0;         // When it had done so, by its clock.
   std::set<std::string> agreed_;  // At any look: later changes do not count.
@@ -127,7 +122,8 @@ class Rollout {
 
 absl::StatusOr<ExitCode> AwaitRollout(const std::string& prefix, absl::Duration deadline,
                                       Client& client, Session& session) {
-  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, client.Status());
+  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status,
+                        client.Await({deadline, session.timeout}, [&] { return client.Status(); }));
   const bool is_edge = std::any_of(
       status.mirrors().begin(), status.mirrors().end(),
       [&prefix](const auto& mirror) { return node::PrefixesOverlap(mirror.prefix(), prefix); });
@@ -145,7 +141,7 @@ absl::StatusOr<RolloutEdges> AwaitEdgesAtHub(const std::string& prefix, absl::Du
   calls.timeout = std::min(session.timeout, kRolloutCallTimeoutMax);
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> hub, ConnectAt(v1::LEVEL_QUORUM, calls));
   Rollout rollout(prefix);
-  SLIP_RETURN_IF_ERROR(Poll(deadline, session, [&] { return rollout.Look(*hub); }));
+  SLIP_RETURN_IF_ERROR(hub->Retry({deadline, session.timeout}, [&] { return rollout.Look(*hub); }));
   return rollout.edges();
 }
 

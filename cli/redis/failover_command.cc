@@ -4,7 +4,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
 #include "cli/client/client.h"
@@ -17,7 +16,6 @@ namespace slipstream::cli {
 namespace {
 
 constexpr absl::Duration kFailoverTimeout = absl::Seconds(10);
-constexpr absl::Duration kFailoverLookPause = absl::Milliseconds(50);
 
 // Returns a node without a name if the group has no active one.
 v1::RedisGroupNode ActiveNodeOf(const v1::StatusResponse& status) {
@@ -30,25 +28,22 @@ v1::RedisGroupNode ActiveNodeOf(const v1::StatusResponse& status) {
 // Returns the first status that shows the successor as active.
 absl::StatusOr<v1::StatusResponse> HandOver(Client& client, const std::string& successor,
                                             absl::Duration timeout) {
-  const absl::Duration deadline = node::SteadyNow() + timeout;
-  SLIP_ASSIGN_OR_RETURN(v1::StatusResponse status, client.Status());
-  const v1::RedisGroupNode before = ActiveNodeOf(status);
+  const TimeLimit limit{node::SteadyNow() + timeout, timeout};
+  SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse first, client.Status());
+  const v1::RedisGroupNode before = ActiveNodeOf(first);
   v1::FailOverRequest request;
   request.set_successor(successor);
   SLIP_RETURN_IF_ERROR(client.FailOver(request));
-  v1::RedisGroupNode active = before;
-  while (active.endpoint().empty() || (successor.empty() ? active.endpoint() == before.endpoint()
-                                                         : active.name() != successor)) {
-    if (node::SteadyNow() >= deadline) {
-      return absl::DeadlineExceededError(
-          absl::StrCat(Escape(before.name()),
-                       " has not handed over; the standby may be unable to get its last writes"));
-    }
-    absl::SleepFor(kFailoverLookPause);
-    SLIP_ASSIGN_OR_RETURN(status, client.Status());
-    active = ActiveNodeOf(status);
-  }
-  return status;
+  return client.Await(limit, [&]() -> absl::StatusOr<v1::StatusResponse> {
+    SLIP_ASSIGN_OR_RETURN(v1::StatusResponse status, client.Status());
+    const v1::RedisGroupNode active = ActiveNodeOf(status);
+    if (!active.endpoint().empty() &&
+        (successor.empty() ? active.endpoint() != before.endpoint() : active.name() == successor))
+      return status;
+    return absl::UnavailableError(
+        absl::StrCat(Escape(before.name()),
+                     " has not handed over; the standby may be unable to get its last writes"));
+  });
 }
 
 }  // namespace
@@ -92,8 +87,7 @@ void FailoverCommand::Register(CommandLine& line) {
 }
 
 absl::StatusOr<ExitCode> FailoverCommand::Run(Session& session) const {
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
-                        Client::Connect(session.nodes, session.timeout));
+  SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session));
   SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status,
                         HandOver(*client, successor_, session.timeout));
   const v1::RedisGroupNode active = ActiveNodeOf(status);

@@ -16,7 +16,6 @@
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/output_file.h"
-#include "cli/terminal/table.h"
 #include "cli/terminal/text.h"
 
 namespace slipstream::cli {

@@ -8,11 +8,9 @@
 #include "absl/time/time.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "base/ttl.h"
 #include "cli/client/outcome.h"
 #include "cli/sessions/batch_calls.h"
 #include "cli/transfer/item_json.h"
-#include "google/protobuf/util/time_util.h"
 
 namespace slipstream::cli {
 namespace {
@@ -133,9 +131,7 @@ void ChangeWriter::AddTo(Batch& batch, const Change& change,
   if (kind == ChangeKind::kDelete) return operation.set_kind(v1::OPERATION_KIND_DELETE);
   operation.set_kind(v1::OPERATION_KIND_PUT);
   operation.set_value(change.value);
-  if (change.expires_at_ms == 0) return;
-  *operation.mutable_ttl() = google::protobuf::util::TimeUtil::NanosecondsToDuration(
-      absl::ToInt64Nanoseconds(std::min(ttl, base::kTtlMax)));
+  operation.set_expires_at_ms(change.expires_at_ms);
 }
 
 absl::Status ChangeWriter::Write(Batch& batch) {

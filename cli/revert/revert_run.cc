@@ -19,7 +19,6 @@
 #include "cli/sessions/session_records.h"
 #include "cli/snapshot/snapshot_words.h"
 #include "cli/terminal/error_message.h"
-#include "cli/terminal/exit_code.h"
 #include "cli/terminal/interrupt.h"
 #include "cli/terminal/json.h"
 #include "cli/terminal/progress.h"
@@ -181,15 +180,9 @@ class RevertRun {
       (asks ? session_.error : session_.out) << RevertPlanText(report_) << "\n" << std::flush;
     }
     WarnOfLosses();
-    if (options_.consent == Consent::kGiven) return absl::OkStatus();
-    if (asks) {
-      if (IsAnsweredYes("Go on?", session_.in, session_.error)) return absl::OkStatus();
-      return absl::CancelledError("nothing was changed");
-    }
-    if (session_.format == OutputFormat::kJson) session_.out << Line(RevertJson(report_));
-    return UsageError(
-        "nothing was changed: cannot ask for confirmation, as standard input or standard error is "
-        "not a terminal; --yes skips it");
+    if (options_.consent == Consent::kAsked && !asks && session_.format == OutputFormat::kJson)
+      session_.out << Line(RevertJson(report_));
+    return Confirm("", options_.consent, session_);
   }
 
   void WarnOfLosses() {

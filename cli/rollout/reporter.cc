@@ -14,9 +14,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "cli/client/classify.h"
 #include "cli/client/outcome.h"
 #include "cli/lock/boot_clock.h"
-#include "cli/terminal/error_message.h"
 #include "cli/terminal/text.h"
 
 namespace slipstream::cli {

@@ -12,7 +12,6 @@
 #include "base/status_macros.h"
 #include "cli/client/client.h"
 #include "cli/mirror/offers.h"
-#include "cli/mirror/poll.h"
 #include "cli/report/fleet_report.h"
 #include "cli/report/rollout_report.h"
 #include "cli/terminal/text.h"
@@ -75,11 +74,9 @@ absl::Status AwaitRolloutAtHosts(const RolloutGoal& goal, const Session& session
   const absl::Duration patience = std::min(kMissingPatience, session.timeout / 2);
   absl::Duration patient_until = node::SteadyNow() + patience;
   bool is_unanswered = false;
-  return Poll(deadline, session, [&]() -> absl::Status {
-    if (std::exchange(is_unanswered, true)) {
-      SLIP_RETURN_IF_ERROR(client->MoveOn());
-      patient_until = node::SteadyNow() + patience;
-    }
+  return client->Retry({deadline, session.timeout}, [&]() -> absl::Status {
+    // Hosts need time to report at another node.
+    if (std::exchange(is_unanswered, true)) patient_until = node::SteadyNow() + patience;
     // For any digest, the node first catches up with a majority.
     SLIP_RETURN_IF_ERROR(
         client->RootOfPrefix(goal.prefix + base::kManifestPath, kHostsCallTimeoutMax).status());

@@ -4,19 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "base/ttl.h"
+#include "cli/client/expiry.h"
 
 namespace slipstream::cli {
-
-// Every released node knows a time to live. Only a key that outlives the longest one, as that of a
-// Redis client may, needs the moment itself.
-void SetExpiry(uint64_t expires_at_ms, int64_t now_ms, v1::Operation& put) {
-  if (expires_at_ms == 0) return;
-  const uint64_t left_ms = expires_at_ms - now_ms;
-  if (absl::Milliseconds(left_ms) > base::kTtlMax) return put.set_expires_at_ms(expires_at_ms);
-  put.mutable_ttl()->set_seconds(static_cast<int64_t>(left_ms / 1000));
-  put.mutable_ttl()->set_nanos(static_cast<int32_t>(left_ms % 1000 * 1'000'000));
-}
 
 absl::StatusOr<v1::MultiGetResponse> ReadSomeKeys(absl::Span<const std::string> keys,
                                                   Client& client) {
@@ -39,6 +29,7 @@ absl::StatusOr<uint64_t> SendBatch(v1::TransactRequest request, Client& client) 
   v1::PutRequest put;
   put.set_key(first.key());
   put.set_value(std::move(*first.mutable_value()));
+  if (first.expires_at_ms() != 0) ReplaceExpiryByTtl(first, client.Now());
   if (first.has_ttl()) *put.mutable_ttl() = first.ttl();
   request.clear_operations();
   if (!request.preconditions().empty()) SLIP_RETURN_IF_ERROR(client.Transact(request).status());

@@ -18,9 +18,6 @@ inline constexpr size_t kBatchKeysMax = 1000;
 // A peer gets a batch of this size in one push.
 inline constexpr size_t kBatchBytesMax = 1 << 20;
 
-// Lets `put` expire at `expires_at_ms`, which is 0 for never, or else after `now_ms`.
-void SetExpiry(uint64_t expires_at_ms, int64_t now_ms, v1::Operation& put);
-
 // Reads the first of `keys`, and as many more as fit an answer.
 absl::StatusOr<v1::MultiGetResponse> ReadSomeKeys(absl::Span<const std::string> keys,
                                                   Client& client);

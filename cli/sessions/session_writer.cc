@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "absl/time/clock.h"
 #include "absl/types/span.h"
 #include "base/status_macros.h"
 #include "cli/sessions/batch_calls.h"
@@ -19,7 +18,7 @@ absl::Status SessionWriter::Add(SortedSession sorted) {
     SLIP_RETURN_IF_ERROR(Flush());
   batch_bytes_ += bytes;
 
-  const int64_t now_ms = absl::ToUnixMillis(absl::Now());
+  const int64_t now_ms = absl::ToUnixMillis(client_.Now());
   for (auto& item : sorted.wanted) {
     const uint64_t expires_at_ms = item.has_value() ? item->expires_at_ms() : 0;
     if (expires_at_ms == 0 || expires_at_ms > static_cast<uint64_t>(now_ms)) continue;
@@ -31,7 +30,7 @@ absl::Status SessionWriter::Add(SortedSession sorted) {
   for (const SessionRecord record : kSessionRecords) {
     std::string key = RecordKeyOf(record, sorted.key);
     if (sorted.wanted[record].has_value()) {
-      AddPut(*sorted.wanted[record], now_ms);
+      AddPut(*sorted.wanted[record]);
     } else if (sorted.unwanted[record].has_value()) {
       AddDelete(key);
     } else if (replaces && !key.empty() && key.size() <= storage::kKeyBytesCeiling) {
@@ -58,12 +57,12 @@ absl::Status SessionWriter::Flush() {
   return absl::OkStatus();
 }
 
-void SessionWriter::AddPut(const v1::ScanResponse::Item& item, int64_t now_ms) {
+void SessionWriter::AddPut(const v1::ScanResponse::Item& item) {
   v1::Operation& put = *batch_.add_operations();
   put.set_kind(v1::OPERATION_KIND_PUT);
   put.set_key(item.key());
   put.set_value(item.value());
-  SetExpiry(item.expires_at_ms(), now_ms, put);
+  put.set_expires_at_ms(item.expires_at_ms());
   ++counts_.put_count;
   counts_.sent_bytes += item.key().size() + item.value().size();
 }

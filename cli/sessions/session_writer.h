@@ -36,7 +36,7 @@ class SessionWriter {
   absl::Status Flush();
 
  private:
-  void AddPut(const v1::ScanResponse::Item& item, int64_t now_ms);
+  void AddPut(const v1::ScanResponse::Item& item);
   void AddDelete(const std::string& key);
 
   Client& client_;

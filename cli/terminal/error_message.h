@@ -7,6 +7,10 @@
 
 namespace slipstream::cli {
 
+// These tell the error of a call from one of slipctl itself with the same code.
+absl::Status MarkAsOfCall(absl::Status status);
+bool IsOfCall(const absl::Status& status);
+
 // Returns `status`, which must not be OK, with `message`; its code and its reason stay.
 absl::Status WithMessage(const absl::Status& status, absl::string_view message);
 

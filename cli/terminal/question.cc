@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
+#include "cli/terminal/exit_code.h"
 
 namespace slipstream::cli {
 
@@ -17,6 +18,15 @@ bool IsAnsweredYes(absl::string_view question, std::istream& in, std::ostream& e
   if (!std::getline(in, line)) error << "\n";
   const std::string answer = absl::AsciiStrToLower(absl::StripAsciiWhitespace(line));
   return answer == "y" || answer == "yes";
+}
+
+absl::Status Confirm(absl::string_view plan, Consent consent, Session& session) {
+  if (consent == Consent::kGiven) return absl::OkStatus();
+  session.error << plan;
+  if (!CanAsk())
+    return UsageError("nothing was changed: there is no terminal to confirm at; add --yes");
+  if (IsAnsweredYes("Go on?", session.in, session.error)) return absl::OkStatus();
+  return absl::CancelledError("nothing was changed");
 }
 
 }  // namespace slipstream::cli

@@ -189,10 +189,13 @@ void JudgeFirstRow(const TextHead& head, const DialectHints& hints, Dialect& dia
   const Reading reading = Read(SampleOf(head, kSampleLinesMax), dialect, hints.columns);
   const HeadingGuess guess = GuessHeading(reading.pairs);
   if (reading.has_heading) return;
+  bool is_title = true;
   for (size_t i = 1; i < std::min(reading.pairs.size(), kTitleLinesMax); ++i) {
     if (guess == HeadingGuess::kSure) break;
-    if (GuessHeading({reading.pairs.begin() + i, reading.pairs.end()}) != HeadingGuess::kSure)
-      continue;
+    // A spreadsheet saves a title with empty cells beside it.
+    is_title = is_title && reading.pairs[i - 1].second.empty();
+    const HeadingGuess below = GuessHeading({reading.pairs.begin() + i, reading.pairs.end()});
+    if (below < (is_title ? HeadingGuess::kPossible : HeadingGuess::kSure)) continue;
     const TextLine& line = reading.lines[i];
     dialect.remark =
         absl::StrCat("line ", FormatCount(line.number),

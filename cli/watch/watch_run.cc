@@ -8,13 +8,13 @@
 #include "absl/time/clock.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "cli/client/addresses.h"
-#include "cli/client/call_error.h"
+#include "cli/client/classify.h"
 #include "cli/client/token_file.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/interrupt.h"
 #include "cli/terminal/text.h"
 #include "gossip/marks/level.h"
+#include "node/sockets/channel.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::cli {
@@ -35,18 +35,6 @@ constexpr absl::string_view kWritesMissing =
     "no node in reach has all the writes that the watch has passed";
 constexpr absl::string_view kTokenUnfit =
     "the token is of other keys, or deletes that the watch has not seen are forgotten by now";
-
-// Whether another node, or the same one later, may go on with a watch that ended so. A node that is
-// short of memory cancels that of a client that has long taken nothing.
-bool IsPassing(const absl::Status& status) {
-  return IsForAnotherNode(status, Effect::kNone) || absl::IsDeadlineExceeded(status) ||
-         absl::IsCancelled(status) || absl::IsResourceExhausted(status);
-}
-
-// The watch that first finds a damaged record ends, and the next one tells of the missing key.
-bool HasFoundDamage(const absl::Status& status) {
-  return base::ReasonOf(status) == base::kReasonRecordDamaged;
-}
 
 absl::string_view WithoutHint(const absl::Status& status) {
   return status.message().substr(0, status.message().find('\n'));
@@ -69,7 +57,7 @@ absl::StatusOr<v1::WatchResponse> Probe(Client& client, v1::WatchRequest request
 size_t RoundsToAskAll(const Nodes& nodes) {
   size_t count_max = 0;
   for (const std::string& endpoint : nodes.endpoints) {
-    count_max = std::max(count_max, AddressesOf(endpoint).size());
+    count_max = std::max(count_max, node::AddressesOf(endpoint).size());
   }
   return count_max > 1 ? count_max + 1 : 1;
 }
@@ -108,15 +96,16 @@ absl::Status WatchRun::Run() {
       is_token_too_old_ = true;
       continue;
     }
-    // A node of version 0.5.0 does not tell, so the user hears of it here.
-    if (HasFoundDamage(failure)) {
+    // The next watch tells of the missing key, but not at a node of version 0.5.0.
+    if (base::ReasonOf(failure) == base::kReasonRecordDamaged) {
       Say(absl::StrCat("warning: keys are missing; ", client_->endpoint(),
                        " says: ", failure.message()));
       absl::SleepFor(kPauseMin);
       SLIP_RETURN_IF_ERROR(client_->MoveOn());
       continue;
     }
-    if (!IsPassing(failure)) return failure;
+    // A node that is short of memory ends the watch of a client that has long taken nothing.
+    if (!Classify(failure).try_next && !absl::IsResourceExhausted(failure)) return failure;
     SLIP_RETURN_IF_ERROR(MoveOn(failure));
   }
 }

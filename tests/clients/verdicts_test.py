@@ -21,6 +21,8 @@ class Verdict(NamedTuple):
 
 def read_verdicts() -> Iterator[Verdict]:
   for line in Path(scenario.HERE, "verdicts.tsv").read_text().splitlines():
+    if line == "# Of calls that no library makes:":
+      return
     if not line.startswith("#"):
       reason, code, *answers = line.split("\t")
       yield Verdict(reason, code, *({"yes": True, "no": False}[answer] for answer in answers))
