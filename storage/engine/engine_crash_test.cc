@@ -153,13 +153,21 @@ struct StateCounts {
   int different = 0;
 };
 
-// Crashes a course at its calls, one after the other. What a crash leaves that was checked before,
-// with the same account, is not checked again.
 // CI crashes at every call too, but checks only some of the states that each may leave.
 uint64_t StateStride() {
   return std::getenv("SLIPSTREAM_FEWER_CRASH_STATES") != nullptr ? 5 : Stride();
 }
 
+// Returns how many states a run with these strides must check. A few calls leave most of a course's
+// states, and a run that skips calls may miss those: it is held to a part of the average.
+int StateCountMin(const Course& course) {
+  constexpr uint64_t kSkippedCallsSlack = 16;
+  const uint64_t divisor = StateStride() * (Stride() == 1 ? 1 : Stride() * kSkippedCallsSlack);
+  return std::max(1, course.state_count_min / static_cast<int>(divisor));
+}
+
+// Crashes a course at its calls, one after the other. What a crash leaves that was checked before,
+// with the same account, is not checked again.
 class CrashRun {
  public:
   explicit CrashRun(const Course& course) : course_(course) {}
@@ -427,7 +435,7 @@ class EngineCrashTest : public ::testing::TestWithParam<Course> {
 TEST_P(EngineCrashTest, EveryCallAndEveryMixtureKeepsWhatWasDurable) {
   const StateCounts counts = CrashRun(GetParam()).Everywhere();
   std::printf("%d crashed states, %d of them different\n", counts.all, counts.different);
-  EXPECT_GE(counts.all, StateStride() == 1 ? GetParam().state_count_min : 1);
+  EXPECT_GE(counts.all, StateCountMin(GetParam()));
 }
 
 INSTANTIATE_TEST_SUITE_P(Courses, EngineCrashTest, ::testing::ValuesIn(Plan()),

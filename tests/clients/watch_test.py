@@ -171,7 +171,10 @@ class OneNodeTest(TestCase):
     token = db.watch_token(name="w")
     for terms in ({"token": token}, {"token": token, "present": True}, {"present": True}):
       db.watch(name="w", known=["b", "stays"], progress=True, **terms)
-      self.assertEqual(set(self.events_until_current(db)) - {delete_a}, {put, delete_b}, terms)
+      first, *deletes = self.events_until_current(db)
+      # The live keys come first. A delete since the token may come again.
+      self.assertEqual([first, *(event for event in deletes if event != delete_a)], [put, delete_b],
+                       terms)
 
 
 class ClusterTest(TestCase):

@@ -6,12 +6,15 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
+#include "absl/types/span.h"
 #include "base/check.h"
 #include "base/error_reason.h"
+#include "base/key_id.h"
 #include "base/version.h"
+#include "node/read/quarantine.h"
 #include "node/service/consistency.h"
 #include "node/service/group_run.h"
 #include "node/service/host.h"
@@ -27,23 +30,30 @@
 namespace slipstream::sim {
 namespace {
 
-// Whether a read has met a value that this node has dropped early, or whose quarantine it has
-// inherited from a peer that did. Only a key that expires can be either.
-bool IsOfLostValue(node::Replica& replica, const absl::Status& status) {
-  if (!absl::IsDataLoss(status)) return false;
-  if (absl::StrContains(status.message(), "before its time")) return true;
-  if (!absl::StrContains(status.message(), "caught up from")) return false;
-  const auto list = replica.store().quarantine().Current().value();
-  return std::all_of(list->keys.begin(), list->keys.end(),
-                     [](const auto& key) { return key.ends_at_ms > 1; });
+// Whether a wrong clock has cost this node the value of `key`: it has dropped the value early, or
+// has inherited the key's quarantine from a peer that did. Only a key that expires can be either.
+bool HasLostValue(node::Replica& replica, absl::string_view key) {
+  node::Quarantine& quarantine = replica.store().quarantine();
+  const bool is_inherited = !quarantine.Check(key, base::Version()).ok();
+  if (is_inherited) {
+    const auto list = quarantine.Current().value();
+    for (const storage::QuarantinedKey& each : list->keys) {
+      if (each.key_id == base::KeyIdOf(key) && each.ends_at_ms > 1) return true;
+    }
+  }
+  const auto entries = replica.engine().GetEntries({key}, storage::Quarantined::kShown).value();
+  return entries[0].has_value() && entries[0]->value_dropped;
 }
 
-// Whether a node may answer a read so: its engine has failed, or a clock is or was wrong.
-bool MayRefuse(node::Replica& replica, const absl::Status& status) {
-  return !replica.engine().status().ok() ||
-         (replica.store().clock_trust().is_disputed() &&
-          base::ReasonOf(status) == base::kReasonClockWrong) ||
-         IsOfLostValue(replica, status);
+// Whether a node may answer a read of `keys` so: its engine has failed, or a clock is or was wrong.
+bool MayRefuse(node::Replica& replica, absl::Span<const std::string> keys,
+               const absl::Status& status) {
+  if (!replica.engine().status().ok()) return true;
+  if (base::ReasonOf(status) == base::kReasonClockWrong)
+    return replica.store().clock_trust().is_disputed();
+  return absl::IsDataLoss(status) && base::ReasonOf(status) == base::kReasonRecordDamaged &&
+         std::any_of(keys.begin(), keys.end(),
+                     [&replica](const std::string& key) { return HasLostValue(replica, key); });
 }
 
 // So few, that the delete of a range takes several steps.
@@ -235,7 +245,7 @@ class ClientCall : public CallHost, public node::Client {
       if (result.ok()) {
         world_.Tell(&Checker::OnRead, host_.index(), key, *result);
         looked_at_[key] = result->version;
-      } else if (!MayRefuse(host_.replica(), result.status())) {
+      } else if (!MayRefuse(host_.replica(), {&key, 1}, result.status())) {
         world_.failures.Report("P2 integrity", absl::StrCat("node ", host_.index(), " cannot read ",
                                                             key, ": ", result.status().ToString()));
       }
@@ -247,7 +257,7 @@ class ClientCall : public CallHost, public node::Client {
     const std::string node = absl::StrCat("node ", host_.index());
     if (!reads.ok()) {
       if (looked_at_.empty() || !absl::IsDataLoss(reads.status())) return;
-      if (MayRefuse(host_.replica(), reads.status())) return;
+      if (MayRefuse(host_.replica(), request_.reads, reads.status())) return;
       return world_.failures.Report(
           "P2 integrity", absl::StrCat(node, " cannot serve a read: ", reads.status().ToString()));
     }
