@@ -1,6 +1,7 @@
 """Every rule of the project, so that flags and features are set in one place."""
 
 load("@rules_cc//cc:defs.bzl", "CcInfo", "cc_binary", "cc_library", "cc_test")
+load("@rules_shell//shell:sh_binary.bzl", "sh_binary")
 load("@rules_shell//shell:sh_test.bzl", "sh_test")
 load("@system_libraries//:flags.bzl", "DEFINES", "LINKOPTS", "MISSING")
 load("@system_libraries//:versions.bzl", "CLANG_VERSION", "OPTIONAL_PACKAGE_VERSIONS")
@@ -62,6 +63,18 @@ _CHECKS = [
     "//base:check",
     "//base:status_macros",
 ]
+
+# The tags of tests beyond the default tier: tools/test/groups.py.
+_TIER_TAGS = ["all_only", "release_only"]
+
+def _with_tier(tags):
+    """Returns the tags of a test, so that `//...` means the default tier.
+
+    A test of a deeper tier becomes manual, since a tag filter would also drop it where it is named
+    by its label. A test that is manual already is in no tier: a script runs it.
+    """
+    others = [tag for tag in tags if tag not in _TIER_TAGS]
+    return others if "manual" in tags or others == tags else tags + ["manual"]
 
 def _with_everyday(deps):
     """Returns deps, each once, with what need not be named."""
@@ -168,6 +181,7 @@ def slipstream_cc_test(
         copts = [],
         deps = [],
         layering_check = True,
+        tags = [],
         **kwargs):
     """A program of NAME.cc alone; main(), gtest, gmock and status_matchers.h come with it."""
     deps = deps + ["//base/testing:status_matchers", "//bazel/deps:gtest_main"]
@@ -177,6 +191,7 @@ def slipstream_cc_test(
         size = size,
         srcs = srcs or [name + ".cc"],
         features = _FEATURES if layering_check else [],
+        tags = _with_tier(tags),
         **kwargs
     )
 
@@ -186,7 +201,7 @@ def slipstream_sh_test(name, sample = False, shorter_in_ci = {}, tags = [], **kw
     Args:
       sample: if True, the test needs --all, and the plain tools/test.sh runs NAME_sample_test. That
         is the same program with SLIPSTREAM_TEST_SAMPLE set: see base/testing/sample.h, and main()
-        in tests/integration/harness.py.
+        in tests/harness/case.py.
       shorter_in_ci: variables with which --all runs the test, as NAME_ci_test. The test itself then
         needs --release.
     """
@@ -194,18 +209,42 @@ def slipstream_sh_test(name, sample = False, shorter_in_ci = {}, tags = [], **kw
         sh_test(
             name = name[:-len("_test")] + "_sample_test",
             env = {"SLIPSTREAM_TEST_SAMPLE": "1"},
-            tags = tags + ["sample"],
+            tags = _with_tier(tags + ["sample"]),
             **dict(kwargs, shard_count = None)
         )
     if shorter_in_ci:
         sh_test(
             name = name[:-len("_test")] + "_ci_test",
             env = shorter_in_ci,
-            tags = tags + ["all_only"],
+            tags = _with_tier(tags + ["all_only"]),
             **kwargs
         )
     tier = ["release_only"] if shorter_in_ci else ["all_only"] if sample else []
-    sh_test(name = name, tags = tags + tier, **kwargs)
+    sh_test(name = name, tags = _with_tier(tags + tier), **kwargs)
+
+def _python_program(srcs, args, data):
+    """Returns the attributes of a rule that runs the one file in srcs through tests/python.sh."""
+    (main,) = srcs
+    return {
+        "args": [native.package_name() + "/" + main] + args,
+        "data": {label: None for label in srcs + data + ["//tests/harness"]}.keys(),
+        "srcs": ["//tests:python.sh"],
+    }
+
+def slipstream_py_test(name, srcs, args = [], data = [], **kwargs):
+    """A Python test with tests/harness. Otherwise as slipstream_sh_test.
+
+    Args:
+      srcs: its main file.
+      data: the programs that it runs, and the files and other modules that it needs.
+    """
+    kwargs.update(_python_program(srcs, args, data))
+    slipstream_sh_test(name = name, **kwargs)
+
+def slipstream_py_binary(name, srcs, args = [], data = [], **kwargs):
+    """As slipstream_py_test, for `bazel run`."""
+    kwargs.update(_python_program(srcs, args, data))
+    sh_binary(name = name, **kwargs)
 
 def slipstream_cc_tests(name = "test_program", apart = [], deps = [], options = {}, tags = []):
     """One program of all NAME_test.cc of a folder, and for each a test NAME_test that runs it.
@@ -327,7 +366,7 @@ def slipstream_cc_fuzz_test(
             "//bazel/fuzz:libfuzzer": ["-fsanitize=fuzzer"],
             "//conditions:default": [],
         }),
-        tags = tags + ["all_only", "deterministic", "fuzz"],
+        tags = _with_tier(tags + ["all_only", "deterministic", "fuzz"]),
         deps = _with_everyday(deps) + select({
             "//bazel/fuzz:libfuzzer": [],
             "//conditions:default": ["//bazel/fuzz:replay_main"],

@@ -97,10 +97,16 @@ targets() {
   echo "--target_pattern_file=$work/targets"
 }
 
+# As `targets`, for all that builds: //... lacks the tests beyond the default tier.
+all_targets() {
+  targets '.*'
+  echo //... >>"$work/targets"
+}
+
 build() {
   if $all; then
     # With the benchmarks and other programs that no test runs.
-    count_bazel build "${bazel_flags[@]}" //...
+    count_bazel build "${bazel_flags[@]}" "$(all_targets)"
   else
     count_bazel build "${bazel_flags[@]}" "$(targets 'deterministic|other|integration|solo')"
   fi
@@ -159,7 +165,7 @@ try_for_release() {
   trial "the client libraries with released daemons" tests/clients/released_test.sh
   # A file's neighbours in a unity build hide its missing includes.
   trial "a build without unity" bazel build --keep_going --symlink_prefix=/ \
-    --show_progress_rate_limit=20 --compilation_mode=fastbuild --define=unity=off //...
+    --show_progress_rate_limit=20 --compilation_mode=fastbuild --define=unity=off "$(all_targets)"
 }
 
 # Names what a larger run would add.

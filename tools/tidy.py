@@ -242,6 +242,13 @@ def check_build(path: str, text: str) -> Iterator[tuple[int, str]]:
       yield number, "other programs have no use for it: name a group of the root BUILD.bazel"
 
 
+def check_python_test(text: str) -> Iterator[tuple[int, str]]:
+  """Yields (line, message) for what holds for the Python files in tests."""
+  for number, line in enumerate(text.splitlines(), 1):
+    if re.search(r"\bsys\.path\b|\bfrom sys import .*\bpath\b|\baddsitedir\b", line.split("#")[0]):
+      yield number, "leave sys.path to tests/python.sh, and import from the package tests"
+
+
 def check(path: str, text: str) -> Iterator[tuple[int, str]]:
   """Yields (line, message) for each finding; `path` is relative to the workspace."""
   if path.endswith(".md"):
@@ -256,6 +263,8 @@ def check(path: str, text: str) -> Iterator[tuple[int, str]]:
       yield number, "write TODO(issue-N), with the event that ends it"
   if re.match(CPP, path):
     yield from check_cpp(path, text)
+  if re.match(r"tests/.*\.py$", path):
+    yield from check_python_test(text)
   if path.endswith("BUILD.bazel") and not re.match(NOT_OURS, path):
     yield from check_build(path, text)
 

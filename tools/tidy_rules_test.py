@@ -44,12 +44,16 @@ OFFENCES = [
     ("base/a.cc", "A::A()\n    : b_{1}, c_{2} {" + "\n" * 70 + "}", "71 lines, at most 70"),
     ("base/a.cc", "namespace a {\nclass B {\n void F() {" + "\n" * 70 + "}\n};\n}", "at most 70"),
     ("base/a.cc", "template <class T>\nT F() {" + "\n" * 70 + "}", "at most 70"),
+    ("tests/redis/a_test.py", 'sys.path.insert(0, "..")', "tests/python.sh"),
+    ("tests/harness/a.py", '  sys.path[:0] = [".."]', "tests/python.sh"),
+    ("tests/redis/a_test.py", "from sys import argv, path", "tests/python.sh"),
     ("base/BUILD.bazel", "", "open with package"),
     ("docs/a.md", "a" * 101, "at most 100"),
     ("merkle/BUILD.bazel", PRIVATE + '"//visibility:' + 'public"', "have no use for it"),
 ]
 
 INNOCENTS = [
+    ("tests/redis/a_test.py", "os.path.join(sys.prefix)  # Not sys.path."),
     ("base/a.cc", "x" * 100),
     ("base/a.cc", "\n" * 600),
     ("base/a.h", GUARDED.format("\n" * 246)),

@@ -6,9 +6,11 @@ import threading
 import time
 from types import SimpleNamespace
 
-import scenario
-from nodes import SECONDS_MAX, cluster, harness
-from proxy import Proxy
+from tests import harness
+from tests.clients import scenario
+from tests.harness import cluster
+from tests.harness.nodes import SECONDS_MAX
+from tests.harness.proxy import Proxy
 
 HOUR = 3600
 
@@ -17,7 +19,7 @@ def keys_of(items):
   return [item["key"] for item in items]
 
 
-class CallsTest(scenario.TestCase):
+class CallsTest(scenario.DriverTestCase):
 
   def setUp(self):
     super().setUp()
@@ -144,7 +146,7 @@ class CallsTest(scenario.TestCase):
       self.db.put(key="k", value="v")
 
 
-class LostAnswerTest(scenario.TestCase):
+class LostAnswerTest(scenario.DriverTestCase):
   """The node has done the call, and the client cannot know."""
 
   def setUp(self):
@@ -235,7 +237,7 @@ class LostAnswerTest(scenario.TestCase):
     self.assertEqual(self.db.token(), token)
 
 
-class SlowNodeTest(scenario.TestCase):
+class SlowNodeTest(scenario.DriverTestCase):
   """Two proxies before one node. Many silent endpoints make a head start short, but no timeout."""
 
   SILENT_COUNT = 150
@@ -305,7 +307,7 @@ class SlowNodeTest(scenario.TestCase):
     self.near.on_answer["Watch"] = lambda: (may_answer.set(), self.near.stopped.wait())
     # Its timeout must not be what ends it.
     self.client(self.near, self.far, *self.silent, timeout=3 * SECONDS_MAX).watch(name="w")
-    cluster.wait_until_none(lambda: self.node.report().replication.watcher_count - 1)
+    harness.wait_until_none(lambda: self.node.report().replication.watcher_count - 1)
 
   def test_a_node_that_refuses_all_does_not_hide_that_the_token_is_refused(self):
     db = self.client(self.near, self.far)

@@ -10,9 +10,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace
 
-import scenario
-from nodes import SECONDS_MAX, SHARED_NAME, cluster, harness
-from proxy import Proxy
+from tests import harness
+from tests.clients import scenario
+from tests.harness import cluster
+from tests.harness.nodes import SECONDS_MAX, SHARED_NAME
+from tests.harness.proxy import Proxy
 
 # A client that has left a node would be back within this time, if it took the node for ready.
 RETURN_SECONDS = 4.5
@@ -36,7 +38,7 @@ def repeat_for(seconds: float, step):
   harness.wait_until(is_over, SECONDS_MAX, "the time is over")
 
 
-class ReturnTest(scenario.TestCase):
+class ReturnTest(scenario.DriverTestCase):
   """Proxies before one node stand for several nodes, and count the calls that reach them."""
 
   def setUp(self):
@@ -86,7 +88,7 @@ class ReturnTest(scenario.TestCase):
     self.assertEqual(near.calls["Increment"], 1)
 
 
-class ClusterTest(scenario.TestCase):
+class ClusterTest(scenario.DriverTestCase):
 
   def setUp(self):
     super().setUp()
@@ -150,7 +152,7 @@ class ClusterTest(scenario.TestCase):
     self.assertEqual(db.watch_next(name="w")["value"], "v")
 
 
-class RoutineTest(scenario.TestCase):
+class RoutineTest(scenario.DriverTestCase):
 
   def test_it_reaches_a_unix_socket_and_shows_no_certificate_there(self):
     # The path of a socket must be short, and that of the test's directory is not.

@@ -4,15 +4,17 @@
 import shutil
 import time
 
-import scenario
-from nodes import SECONDS_MAX, cluster, harness
+from tests import harness
+from tests.clients import scenario
+from tests.harness import cluster
+from tests.harness.nodes import SECONDS_MAX
 
 # For calls that have to use up their time, or a share of it.
 SHORT_SECONDS = 2
 PATIENT_SECONDS = 9
 
 
-class FailoverTest(scenario.TestCase):
+class FailoverTest(scenario.DriverTestCase):
 
   def setUp(self):
     super().setUp()

@@ -9,8 +9,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).absolute().parents[1] / "integration"))
-import harness  # noqa: E402
+from tests import harness
 
 PYTHON_PROGRAM = """
 import sys

@@ -3,14 +3,15 @@
 
 import signal
 
-import scenario
-from nodes import SECONDS_MAX, harness
+from tests import harness
+from tests.clients import scenario
+from tests.harness.nodes import SECONDS_MAX
 
 # Long enough to be renewed on a busy machine.
 TTL_SECONDS = 4
 
 
-class OneNodeTest(scenario.TestCase):
+class OneNodeTest(scenario.DriverTestCase):
 
   def setUp(self):
     super().setUp()
@@ -50,7 +51,7 @@ class OneNodeTest(scenario.TestCase):
     self.assertEqual(self.rival.value_of("job"), "other")
 
 
-class ClusterTest(scenario.TestCase):
+class ClusterTest(scenario.DriverTestCase):
 
   def setUp(self):
     super().setUp()

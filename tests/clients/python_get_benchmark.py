@@ -3,19 +3,18 @@
 
 The node must speak no TLS. Client and stub take turns, so that a busy moment costs both the same.
 It prints the medians of the time that has passed, and of the processor time of all threads.
+Start it with tests/python.sh.
 """
 
 import asyncio
 import statistics
 import sys
 import time
-from pathlib import Path
 
 import grpc
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "clients" / "python"))
-import slipstream_kv  # noqa: E402
-from slipstream_kv._generated import kv_pb2, kv_pb2_grpc  # noqa: E402
+import slipstream_kv
+from slipstream_kv._generated import kv_pb2, kv_pb2_grpc
 
 KEY = b"benchmark:get"
 ROUND_COUNT = 10_000

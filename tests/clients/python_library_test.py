@@ -6,21 +6,19 @@ import inspect
 import os
 import pickle
 import signal
-import sys
 import threading
 import time
 from unittest import mock
 
-import nodes
-from nodes import SECONDS_MAX, cluster, harness
-from proxy import Proxy
+from tests import harness
+from tests.harness import nodes
+from tests.harness.nodes import SECONDS_MAX
+from tests.harness.proxy import Proxy
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "clients",
-                                "python"))
-import slipstream_kv  # noqa: E402
+import slipstream_kv
 
 
-class LibraryTest(nodes.TestCase):
+class LibraryTest(nodes.NetworkTestCase):
 
   def setUp(self):
     super().setUp()
@@ -73,11 +71,11 @@ class LibraryTest(nodes.TestCase):
 
   def test_a_watch_that_is_interrupted_as_it_begins_ends_at_the_node(self):
     self.interrupt_before_answer("Watch", lambda db: db.watch("k"))
-    cluster.wait_until_none(lambda: self.node.report().replication.watcher_count)
+    harness.wait_until_none(lambda: self.node.report().replication.watcher_count)
 
   def test_a_lock_that_is_interrupted_as_it_is_granted_is_freed(self):
     self.interrupt_before_answer("Transact", lambda db: db.lock("job", ttl=3600))
-    cluster.wait_until_none(lambda: self.db.get("job"))
+    harness.wait_until_none(lambda: self.db.get("job"))
 
   def test_a_lock_counts_the_time_for_which_the_machine_was_suspended(self):
     asked, awaited = self.db.lock("asked", ttl=3600), self.db.lock("awaited", ttl=3600)
@@ -102,7 +100,7 @@ class LibraryTest(nodes.TestCase):
     for _ in self.db.watch(progress=True):
       self.assertEqual(self.node.report().replication.watcher_count, 1)
       break
-    cluster.wait_until_none(lambda: self.node.report().replication.watcher_count)
+    harness.wait_until_none(lambda: self.node.report().replication.watcher_count)
 
   def test_connections_that_were_replaced_are_closed(self):
     def descriptor_count():

@@ -5,15 +5,15 @@ import functools
 import queue
 from concurrent.futures import ThreadPoolExecutor
 
-import scenario
-from nodes import SECONDS_MAX
+from tests.clients import scenario
+from tests.harness.nodes import SECONDS_MAX
 
 PHASE_COUNT = 5
 HOUR = 3600
 FIELD_BITS = 16
 
 
-class RacesTest(scenario.TestCase):
+class RacesTest(scenario.DriverTestCase):
 
   def setUp(self):
     super().setUp()

@@ -1,11 +1,12 @@
 #!/usr/bin/python3
 """The libraries work with nodes of 0.2.0, and say so where those cannot do a call."""
 
-import scenario
-from nodes import cluster, harness
+from tests import harness
+from tests.clients import scenario
+from tests.harness import cluster
 
 
-class ReleasedTest(scenario.TestCase):
+class ReleasedTest(scenario.DriverTestCase):
 
   def test_what_the_release_has_works_and_the_rest_is_refused(self):
     n1, _, _ = self.start_cluster()

@@ -5,8 +5,7 @@ It answers {"id": 1, "result": ...} or {"id": 1, "error": {"class", "reason", "c
 Keys and values are text, times are seconds, 64-bit numbers are decimal text, and a version is
 "HLC:ACTOR". python_driver.py has the operations.
 
-To run scenarios without Bazel: SLIPSTREAM_BINARIES=bazel-bin tests/clients/calls_test.py
---library=python
+A scenario needs --library, such as --library=python.
 With --daemon=PATH, the nodes run that program in place of this tree's.
 """
 
@@ -22,8 +21,9 @@ import tempfile
 import threading
 from concurrent.futures import Future
 
-import nodes
-from nodes import SECONDS_MAX, cluster, harness
+from tests import harness
+from tests.harness import cluster, network, node_package, nodes
+from tests.harness.nodes import SECONDS_MAX
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 flags = argparse.Namespace()
@@ -40,8 +40,6 @@ class Failure(Exception):
 
 @functools.cache
 def _installed_for_node():
-  sys.path.insert(0, os.path.join(HERE, "node"))
-  import node_package
   folder = tempfile.TemporaryDirectory(dir=os.environ.get("TEST_TMPDIR"))
   return folder, node_package.NODE, node_package.install(folder.name)
 
@@ -118,7 +116,7 @@ class Driver:
         future.set_result(answer["result"])
 
 
-class TestCase(nodes.TestCase):
+class DriverTestCase(nodes.NetworkTestCase):
 
   def client(self, *at, op: str = "open", timeout: float = SECONDS_MAX, **options) -> Driver:
     """Returns a client of the nodes `at`. Its timeout is generous, as the machine may be busy."""
@@ -146,7 +144,7 @@ def main():
   parser = argparse.ArgumentParser(add_help=False)
   parser.add_argument("--library", choices=_DRIVERS, required=True)
   parser.add_argument("--daemon", default=harness.SLIPSTREAMD)
-  nodes.network.become_router()
+  network.become_router()
   vars(flags).update(vars(cluster.take_flags(parser)))
-  TestCase.program = flags.daemon
+  DriverTestCase.program = flags.daemon
   nodes.main()

@@ -6,9 +6,9 @@ from typing import Iterator, NamedTuple, Optional
 
 import grpc
 
-import scenario
-from nodes import SECONDS_MAX
-from proxy import Proxy
+from tests.clients import scenario
+from tests.harness.nodes import SECONDS_MAX
+from tests.harness.proxy import Proxy
 
 
 class Verdict(NamedTuple):
@@ -28,7 +28,7 @@ def read_verdicts() -> Iterator[Verdict]:
       yield Verdict(reason, code, *({"yes": True, "no": False}[answer] for answer in answers))
 
 
-class VerdictsTest(scenario.TestCase):
+class VerdictsTest(scenario.DriverTestCase):
   """Two proxies before one node stand for two nodes. The first fails one call."""
 
   def setUp(self):

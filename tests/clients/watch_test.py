@@ -3,14 +3,16 @@
 
 import shutil
 
-import scenario
-from nodes import SECONDS_MAX, cluster, harness
-from proxy import Proxy
+from tests import harness
+from tests.clients import scenario
+from tests.harness import cluster
+from tests.harness.nodes import SECONDS_MAX
+from tests.harness.proxy import Proxy
 
 COLLECTING = "--expired-grace=1s"
 
 
-class TestCase(scenario.TestCase):
+class EventsTestCase(scenario.DriverTestCase):
 
   def next_event(self, db):
     event = db.watch_next(name="w")
@@ -30,7 +32,7 @@ class TestCase(scenario.TestCase):
                              lambda: next(node.kv.Watch(request, timeout=SECONDS_MAX)))
     # The node refuses the token first, and forgets the deletes once that is on its disk.
     request.may_start_over = True
-    cluster.wait_until_none(lambda: self.deleted_keys(node, request))
+    harness.wait_until_none(lambda: self.deleted_keys(node, request))
 
   def deleted_keys(self, node, request) -> list:
     keys = []
@@ -43,7 +45,7 @@ class TestCase(scenario.TestCase):
     return keys
 
 
-class OneNodeTest(TestCase):
+class OneNodeTest(EventsTestCase):
 
   def test_the_present_state_comes_and_then_each_change(self):
     db = self.client(self.start_node())
@@ -177,7 +179,7 @@ class OneNodeTest(TestCase):
                        terms)
 
 
-class ClusterTest(TestCase):
+class ClusterTest(EventsTestCase):
 
   def setUp(self):
     super().setUp()

@@ -7,11 +7,11 @@ import shutil
 import unittest
 from pathlib import Path
 
-import cluster
-import network
-from cluster import harness, kv, outcome_of, wait_for_roles, wait_until_none
-from load import QuorumLoad
-from secure_network import SecureNetwork
+from tests import harness
+from tests.faults.load import QuorumLoad
+from tests.harness import cluster, network, wait_until_none
+from tests.harness.cluster import kv, outcome_of, wait_for_roles
+from tests.harness.secure_network import SecureNetwork
 
 PATIENCE = f"--timeout={cluster.SECONDS_MAX}s"
 VOTERS = dict.fromkeys(("n1", "n2", "n3"), "voter")
@@ -31,7 +31,7 @@ def collect(node):
                      "the floor rises")
 
 
-class AccidentsTest(cluster.TestCase):
+class AccidentsTest(cluster.GrpcTestCase):
 
   def setUp(self):
     super().setUp()

@@ -3,7 +3,8 @@
 import subprocess
 import threading
 
-from cluster import SECONDS_MAX, wait_until_none
+from tests.harness import wait_until_none
+from tests.harness.cluster import SECONDS_MAX
 
 KEY_COUNT = 30_000
 

@@ -1,16 +1,18 @@
 #!/usr/bin/python3
 """What a wrong clock has left at one node does not spread, by a backup or by a join."""
 
-import cluster
-from clocks import EAGER, HOUR, count_missing, put_sessions, set_clock, wait_until_dropped
-from cluster import harness, wait_for_outcome, wait_until_none
+from tests import harness
+from tests.harness import cluster, wait_until_none
+from tests.harness.clocks import (EAGER, HOUR, count_missing, put_sessions, set_clock,
+                                  wait_until_dropped)
+from tests.harness.cluster import wait_for_outcome
 
 
 def slipctl(node: cluster.Node, *arguments: str) -> harness.Result:
   return harness.slipctl(*arguments, f"--timeout={cluster.SECONDS_MAX}s", endpoint=node.endpoint)
 
 
-class ClocksTest(cluster.TestCase):
+class ClocksTest(cluster.GrpcTestCase):
 
   def test_a_snapshot_that_lacks_live_values_reverts_nothing(self):
     nodes = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(3)],

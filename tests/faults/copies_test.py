@@ -4,8 +4,9 @@
 import glob
 import shutil
 
-import cluster
-from cluster import kv, outcome_of, wait_until_none
+from tests import harness
+from tests.harness import cluster, wait_until_none
+from tests.harness.cluster import kv, outcome_of
 
 KEY, VALUE = b"order", b"paid"
 
@@ -25,7 +26,7 @@ def wait_for_words(node, field, words):
   wait_until_none(other_status)
 
 
-class CopiesTest(cluster.TestCase):
+class CopiesTest(cluster.GrpcTestCase):
 
   def setUp(self):
     super().setUp()
@@ -81,11 +82,11 @@ class CopiesTest(cluster.TestCase):
   def test_a_restored_directory_does_not_vote_until_it_has_caught_up(self):
     loser, absent, _ = self.nodes
     loser.put(b"before the snapshot", level=kv.LEVEL_ALL)
-    cluster.harness.slipctl("snapshot", "save", self.path("saved"), endpoint=loser.endpoint)
+    harness.slipctl("snapshot", "save", self.path("saved"), endpoint=loser.endpoint)
     [snapshot] = glob.glob(self.path("saved/slip-*"))
     self.write_past(absent, writer=loser)
     shutil.rmtree(loser.directory)
-    result = cluster.harness.slipctl("snapshot", "restore", snapshot, "--data-dir", loser.directory)
+    result = harness.slipctl("snapshot", "restore", snapshot, "--data-dir", loser.directory)
     self.assertEqual(result.code, 0, result)
     self.assert_waits_for_the_holder("restored")
 
@@ -119,4 +120,4 @@ class CopiesTest(cluster.TestCase):
 
 
 if __name__ == "__main__":
-  cluster.harness.main()
+  harness.main()

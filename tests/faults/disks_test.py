@@ -7,10 +7,12 @@ import re
 import socket
 import time
 
-import cluster
 import grpc
-from cluster import harness, kv
-from disk import Disk
+
+from tests import harness
+from tests.harness import cluster, wait_until
+from tests.harness.cluster import kv
+from tests.harness.disk import Disk
 
 REPLACEMENT_SECONDS_MAX = 10
 SERVING = b"\x08\x01"  # A HealthCheckResponse.
@@ -27,11 +29,7 @@ def is_healthy(node) -> bool:
     return check(b"", timeout=cluster.SECONDS_MAX) == SERVING
 
 
-def wait_until(condition, what: str):
-  harness.wait_until(condition, cluster.SECONDS_MAX, what)
-
-
-class DisksTest(cluster.TestCase):
+class DisksTest(cluster.GrpcTestCase):
 
   def start(self, *flags: str):
     nodes = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(3)],
@@ -60,7 +58,7 @@ class DisksTest(cluster.TestCase):
       return (cluster.outcome_of(others[0].kv.Get, get, timeout=2) == "OK" and
               others[0].report().epoch.leader not in ("", leader.name))
 
-    wait_until(is_replaced, "another voter leads")
+    wait_until(is_replaced, cluster.SECONDS_MAX, "another voter leads")
     self.assertLess(time.monotonic() - began_at, REPLACEMENT_SECONDS_MAX)
     others[0].put(b"k", level=kv.LEVEL_SERIAL)
     return leader, others
@@ -68,27 +66,29 @@ class DisksTest(cluster.TestCase):
   def assert_named(self, leader, others, words: str):
     named = f"the disk of {leader.name} {words}"
     for node in others:
-      wait_until(lambda: named in harness.slipctl("status", endpoint=node.endpoint).text, named)
+      wait_until(lambda: named in harness.slipctl("status", endpoint=node.endpoint).text,
+                 cluster.SECONDS_MAX, named)
       self.assertIn(f'\nslipstream_peer_disk_trouble{{peer="{leader.endpoint}"}} 1\n',
                     ask(node, "/metrics"))
       self.assertTrue(is_healthy(node))
     failure = f"FAIL  disk     the disk of this node {words}"
-    wait_until(lambda: failure in ask(leader, "/readyz"), "not ready")
-    wait_until(lambda: not is_healthy(leader), "not healthy")
+    wait_until(lambda: failure in ask(leader, "/readyz"), cluster.SECONDS_MAX, "not ready")
+    wait_until(lambda: not is_healthy(leader), cluster.SECONDS_MAX, "not healthy")
 
   def test_a_hanging_disk(self):
     leader, others = self.replace_leader(Disk.hang)
     self.assert_named(leader, others, "hangs")
     self.assertIn("\nslipstream_disk_stalled 1\n", ask(leader, "/metrics"))
     self.assertIn("disk hangs", harness.slipctl("status", endpoint=leader.endpoint).error)
-    wait_until(lambda: "the disk of this node hangs" in leader.log(), "it is logged")
+    wait_until(lambda: "the disk of this node hangs" in leader.log(), cluster.SECONDS_MAX,
+               "it is logged")
     # The libraries go on to another node after this reason.
     get = kv.GetRequest(key=b"k", level=kv.LEVEL_SERIAL)
     self.assertEqual(cluster.outcome_of(leader.kv.Get, get, timeout=cluster.SECONDS_MAX),
                      "LEVEL_UNREACHABLE")
 
     leader.disk.resume()
-    wait_until(lambda: is_healthy(leader), "healthy again")
+    wait_until(lambda: is_healthy(leader), cluster.SECONDS_MAX, "healthy again")
     cluster.wait_for_outcome("OK", leader.put, b"k", level=kv.LEVEL_ALL)
 
   def test_a_very_slow_disk(self):
@@ -96,7 +96,8 @@ class DisksTest(cluster.TestCase):
     leader.disk.resume()
     self.assert_named(leader, others, "is very slow")
     self.assertIn("\nslipstream_disk_stalled 1\n", ask(leader, "/metrics"))
-    wait_until(lambda: "the disk of this node is very slow" in leader.log(), "it is logged")
+    wait_until(lambda: "the disk of this node is very slow" in leader.log(), cluster.SECONDS_MAX,
+               "it is logged")
 
   def test_a_full_disk(self):
     leader, others = self.replace_leader(Disk.fill)
@@ -106,7 +107,8 @@ class DisksTest(cluster.TestCase):
     told = {(each.member, each.kind): each for each in others[0].report().conditions.items}
     self.assertIn("vote", told[leader.name, "disk_full"].bars)
     self.assertFalse(leader.report().conditions.ready)
-    wait_until(lambda: "the disk of this node is full" in leader.log(), "it is logged")
+    wait_until(lambda: "the disk of this node is full" in leader.log(), cluster.SECONDS_MAX,
+               "it is logged")
 
   def test_a_full_node_leaves_a_count_to_those_that_have_all_keys(self):
     nodes = self.start("--compression=none")
@@ -119,7 +121,7 @@ class DisksTest(cluster.TestCase):
       count += 1
       return "far_behind" in [each.kind for each in nodes[0].report().conditions.items]
 
-    wait_until(is_behind, "the full node knows that it lacks keys")
+    wait_until(is_behind, cluster.SECONDS_MAX, "the full node knows that it lacks keys")
     counted = harness.slipctl("count", endpoint=",".join(node.endpoint for node in nodes))
     self.assertEqual((counted.code, counted.text), (0, f"{count}\n"))
 

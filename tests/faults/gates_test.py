@@ -7,10 +7,12 @@ import itertools
 import shutil
 import threading
 
-import cluster
 import grpc
-from cluster import harness, kv, outcome_of
-from relay import Relay
+
+from tests import harness
+from tests.harness import cluster
+from tests.harness.cluster import kv, outcome_of
+from tests.harness.relay import Relay
 
 TIMED_OUT = 124  # An exit code of slipctl.
 KEY_COUNT = 20_000
@@ -52,7 +54,7 @@ class Writer:
     assert was_writing, self._answers.details()
 
 
-class GatesTest(cluster.TestCase):
+class GatesTest(cluster.GrpcTestCase):
 
   def start(self, round_trip_seconds: float = 0):
     """Each node is called by its peers through a link of its own."""

@@ -9,15 +9,16 @@ import random
 import shutil
 import signal
 
-import cluster
-from load import QuorumLoad
+from tests import harness
+from tests.faults.load import QuorumLoad
+from tests.harness import cluster
 
 KILLS_PER_WIPE = 10
 # Each so many-th kill takes the other two along, before they can pass on what they have.
 KILLS_PER_BLACKOUT = 4
 
 
-class KillsTest(cluster.TestCase):
+class KillsTest(cluster.GrpcTestCase):
 
   def test_nothing_acknowledged_is_lost(self):
     nodes = self.start_three()
@@ -56,4 +57,4 @@ if __name__ == "__main__":
   parser = argparse.ArgumentParser(description=__doc__)
   parser.add_argument("--kills", type=int, default=20)
   flags = cluster.take_flags(parser)
-  cluster.harness.main()
+  harness.main()

@@ -2,17 +2,12 @@
 """Three nodes with certificates, whose links are long or fall silent. Clients are near."""
 
 import itertools
-import os
 import subprocess
-import sys
 import time
 
-from relay import Relay
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                "integration"))
-import harness  # noqa: E402
-from harness import slipctl, wait_until  # noqa: E402
+from tests import harness
+from tests.harness import slipctl, wait_until
+from tests.harness.relay import Relay
 
 LONGEST_ROUND_TRIP_SECONDS = 1.5
 PATIENCE = "--timeout=60s"

@@ -10,7 +10,8 @@ from typing import List, Optional
 
 import grpc
 
-from cluster import SECONDS_MAX, Node, kv, reason_of, wait_for_outcome, wait_until_none
+from tests.harness import wait_until_none
+from tests.harness.cluster import SECONDS_MAX, Node, kv, reason_of, wait_for_outcome
 
 # After these, nothing was written.
 REFUSED = {"LEVEL_UNREACHABLE", "MEMBERS_DIFFER", "TOKEN_AHEAD", "CLOCK_WRONG", "NOT_A_MEMBER",

@@ -11,11 +11,11 @@ import shutil
 import subprocess
 import unittest
 
-import cluster
-import network
-from cluster import harness, kv, outcome_of, wait_for_outcome, wait_for_roles, wait_until_none
-from load import PatientLoad, QuorumLoad
-from secure_network import SecureNetwork
+from tests import harness
+from tests.faults.load import PatientLoad, QuorumLoad
+from tests.harness import cluster, network, wait_until_none
+from tests.harness.cluster import kv, outcome_of, wait_for_outcome, wait_for_roles
+from tests.harness.secure_network import SecureNetwork
 
 HOST_COUNT = 6
 PATIENCE = f"--timeout={cluster.SECONDS_MAX}s"
@@ -40,7 +40,7 @@ def write_all(node, kind, keys):
                      timeout=cluster.SECONDS_MAX)
 
 
-class TestCase(cluster.TestCase):
+class FoundersTestCase(cluster.GrpcTestCase):
   """Begins with the voters n1, n2 and n3, which hold `self.keys`."""
 
   flags = ()
@@ -160,7 +160,7 @@ class Change:
       self.n3.kill()
 
 
-class AddTest(Change, TestCase):
+class AddTest(Change, FoundersTestCase):
 
   def prepare(self):
     new = self.start(4, peers=(1, 2, 3))
@@ -168,14 +168,14 @@ class AddTest(Change, TestCase):
     self.members, self.roles = [*self.founders, new], voters("n1", "n2", "n3", "n4")
 
 
-class RemoveTest(Change, TestCase):
+class RemoveTest(Change, FoundersTestCase):
 
   def prepare(self):
     self.arguments = ("remove", "n3")
     self.members, self.roles = [self.n1, self.n2], voters("n1", "n2")
 
 
-class ReplaceTest(Change, TestCase):
+class ReplaceTest(Change, FoundersTestCase):
 
   def prepare(self):
     new = self.start(4, peers=(1, 2))
@@ -183,7 +183,7 @@ class ReplaceTest(Change, TestCase):
     self.members, self.roles = [self.n1, self.n2, new], voters("n1", "n2", "n3")
 
 
-class ExchangeTest(TestCase):
+class ExchangeTest(FoundersTestCase):
 
   def test_all_members_are_exchanged_one_of_them_dead_and_no_write_is_lost(self):
     loads = []
@@ -214,7 +214,7 @@ class ExchangeTest(TestCase):
     self.assert_nothing_is_lost([n4, n5, n6], *loads)
 
 
-class EdgeTest(TestCase):
+class EdgeTest(FoundersTestCase):
 
   def test_a_non_voter_that_cannot_be_called_writes_at_every_level_and_while_cut_off(self):
     net.drop_calls([(0, 3), (1, 3), (2, 3)])
@@ -244,7 +244,7 @@ class EdgeTest(TestCase):
       self.assertEqual(outcome_of(node.get, self.keys[-1]), "OK", node.name)
 
 
-class OldDiskTest(TestCase):
+class OldDiskTest(FoundersTestCase):
   """The disk of n3 is away while `self.keys` are deleted and collected."""
 
   flags = ("--expired-grace=1s",)

@@ -10,13 +10,13 @@ import signal
 import struct
 import time
 
-import cluster
-import network
-from cluster import kv, outcome_of, wait_for_outcome
-from load import QuorumLoad, SessionLoad
-from network import both_ways
+from tests import harness
+from tests.faults.load import QuorumLoad, SessionLoad
+from tests.harness import cluster, network
+from tests.harness.cluster import kv, outcome_of, wait_for_outcome
+from tests.harness.network import both_ways
 
-CLOCK_OFFSET = os.path.join(os.path.dirname(os.path.dirname(cluster.harness.SLIPSTREAMD)),
+CLOCK_OFFSET = os.path.join(os.path.dirname(os.path.dirname(harness.SLIPSTREAMD)),
                             "tests", "faults", "clock_offset.so")
 # Two clocks that are off by so much, in either direction, are within the 60 s that nodes bear.
 SKEW_SECONDS = 20
@@ -29,12 +29,12 @@ def clock_file(node) -> str:
 def set_clock(node, ahead_seconds: int):
   with open(clock_file(node), "r+b") as file:
     file.write(struct.pack("q", ahead_seconds))
-  cluster.harness.wait_until(
+  harness.wait_until(
       lambda: abs(node.report().clock_ms / 1000 - time.time() - ahead_seconds) < SKEW_SECONDS / 4,
       cluster.SECONDS_MAX, f"the clock of {node.name} jumps")
 
 
-class PartitionsTest(cluster.TestCase):
+class PartitionsTest(cluster.GrpcTestCase):
 
   def setUp(self):
     super().setUp()
@@ -79,7 +79,7 @@ class PartitionsTest(cluster.TestCase):
       self.assertNotEqual(outcome, "OK", node.name)
       return {outcome} - {"LEVEL_UNREACHABLE"}
 
-    cluster.wait_until_none(not_refused)
+    harness.wait_until_none(not_refused)
 
   def full_partition(self):
     self.network.drop_packets(both_ways([0, 1], [2, 3, 4]))
@@ -138,4 +138,4 @@ class PartitionsTest(cluster.TestCase):
 
 if __name__ == "__main__":
   network.become_router()
-  cluster.harness.main()
+  harness.main()

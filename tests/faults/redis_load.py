@@ -1,17 +1,12 @@
 """Redis clients that write keys of every type and mode while their nodes restart."""
 
 import itertools
-import os
 import ssl
-import sys
 from typing import List
 
-from cluster import Node
-from load import BACKOFF_SECONDS, KEYS_PER_READ, Load
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                "redis"))
-import ports  # noqa: E402
+from tests.faults.load import BACKOFF_SECONDS, KEYS_PER_READ, Load
+from tests.harness import ports
+from tests.harness.cluster import Node
 
 RULES = ports.RULES
 COUNTER = "serial:counter"

@@ -10,8 +10,10 @@ from typing import Callable, Dict, List, Optional
 import grpc
 from google.protobuf.duration_pb2 import Duration
 
-from cluster import Node, harness, kv, reason_of, wait_for_outcome, wait_until_none
-from load import REFUSED, Load
+from tests import harness
+from tests.faults.load import REFUSED, Load
+from tests.harness import wait_until_none
+from tests.harness.cluster import Node, kv, reason_of, wait_for_outcome
 
 CHECK_HISTORY = os.path.join(os.path.dirname(os.path.dirname(harness.SLIPSTREAMD)), "tests",
                              "linearizability", "check_history")

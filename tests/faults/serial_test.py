@@ -10,11 +10,11 @@ import signal
 import time
 import unittest
 
-import cluster
-import network
-from cluster import harness, kv, wait_for_outcome, wait_for_roles
-from secure_network import SecureNetwork
-from serial_load import COUNTER, SerialLoad
+from tests import harness
+from tests.faults.serial_load import COUNTER, SerialLoad
+from tests.harness import cluster, network
+from tests.harness.cluster import kv, wait_for_outcome, wait_for_roles
+from tests.harness.secure_network import SecureNetwork
 
 # So many writes must succeed at each node that can, under each fault and after it.
 WRITE_COUNT = 20
@@ -27,7 +27,7 @@ def setUpModule():
   unittest.addModuleCleanup(net.close)
 
 
-class SerialTest(cluster.TestCase):
+class SerialTest(cluster.GrpcTestCase):
 
   def setUp(self):
     super().setUp()

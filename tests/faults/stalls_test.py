@@ -4,14 +4,12 @@
 import os
 import re
 import select
-import sys
 from pathlib import Path
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                "redis"))
-import ports  # noqa: E402
-from cluster import SECONDS_MAX, Node, harness, kv  # noqa: E402
-from disk import Disk  # noqa: E402
+from tests import harness
+from tests.harness import ports
+from tests.harness.cluster import SECONDS_MAX, Node, kv
+from tests.harness.disk import Disk
 
 # A write that is silent for so long is taken to wait for the disk. A wrong guess fails nothing.
 SILENCE_SECONDS = 1
@@ -22,7 +20,7 @@ def read_call_count(node: Node) -> int:
   return int(re.search(r"syscr: (\d+)", Path(f"/proc/{node.pid}/io").read_text())[1])
 
 
-class StallsTest(ports.TestCase):
+class StallsTest(ports.RedisTestCase):
 
   def test_reads_go_on_while_writes_of_each_kind_wait_for_the_disk(self):
     disk = Disk(self.path("disk"))

@@ -10,22 +10,18 @@ import itertools
 import os
 import shutil
 import ssl
-import sys
 import time
 from pathlib import Path
 
-import cluster
-import redis_load
-from bulk_load import BulkLoad
-from clocks import (EAGER, HOUR, count_missing, put_sessions, set_clock, set_clock_right,
-                    wait_until_dropped)
-from cluster import harness, kv, outcome_of, wait_for_outcome
-from load import UNKNOWN_AT_STOP, PatientLoad, QuorumLoad, SessionLoad
-from redis_load import ports
-from serial_load import SerialLoad
-
-sys.path.insert(0, str(Path(__file__).absolute().parents[1] / "mirrors"))
-import edges  # noqa: E402
+from tests import harness
+from tests.faults import redis_load
+from tests.faults.bulk_load import BulkLoad
+from tests.faults.load import UNKNOWN_AT_STOP, PatientLoad, QuorumLoad, SessionLoad
+from tests.faults.serial_load import SerialLoad
+from tests.harness import cluster, edges, ports
+from tests.harness.clocks import (EAGER, HOUR, count_missing, put_sessions, set_clock,
+                                  set_clock_right, wait_until_dropped)
+from tests.harness.cluster import kv, outcome_of, wait_for_outcome
 
 REFUSED_KEY = b"refused"
 # A node's Redis port has the number of its gRPC port, at this address of the loopback.
@@ -108,7 +104,7 @@ class OldSnapshot:
                        list(values.values()))
 
 
-class FromVersionWithoutLevelsTest(MixedRepair, OldSnapshot, cluster.TestCase):
+class FromVersionWithoutLevelsTest(MixedRepair, OldSnapshot, cluster.GrpcTestCase):
   can_be_reverted = False
 
   def test_writes_flow_throughout_and_levels_work_after_the_last(self):
@@ -245,7 +241,7 @@ class RollingUpgrade:
     return nodes
 
 
-class FromVersionWithLevelsTest(MixedRepair, OldSnapshot, RollingUpgrade, cluster.TestCase):
+class FromVersionWithLevelsTest(MixedRepair, OldSnapshot, RollingUpgrade, cluster.GrpcTestCase):
   can_be_reverted = True
 
   def test_writes_at_quorum_fail_only_while_a_node_restarts_and_none_is_lost(self):
@@ -344,7 +340,7 @@ class RollingUpgradeWithEpochs(RollingUpgrade):
 
 
 class FromVersionWithEpochsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpochs,
-                                cluster.TestCase):
+                                cluster.GrpcTestCase):
   can_be_reverted = True
 
   def test_a_cluster_that_was_founded_by_three_serves_every_level_throughout(self):
@@ -400,7 +396,7 @@ class LeftByAWrongClock:
 
     with PatientLoad(nodes) as load:
       self.upgrade(struck, nodes, load)
-      cluster.wait_until_none(lambda: count_missing(struck, sessions))
+      harness.wait_until_none(lambda: count_missing(struck, sessions))
       for node in nodes[:2]:
         self.upgrade(node, nodes, load)
     self.assertEqual([count_missing(node, sessions) for node in nodes], [0, 0, 0])
@@ -453,7 +449,7 @@ class RollingUpgradeWithMirrors(MixedRepair, OldSnapshot, RollingUpgradeWithEpoc
       with contextlib.closing(redis.connect(node)) as client:
         is_taken = self.knows_lists or upgraded == set(nodes)
         wanted = "1" if is_taken else "-ERR lists and sorted sets need"
-        cluster.wait_until_none(
+        harness.wait_until_none(
             lambda: not str(client("zadd", node.name, 1, "a")).startswith(wanted))
 
     upgraded = set()
@@ -484,7 +480,7 @@ class RollingUpgradeWithMirrors(MixedRepair, OldSnapshot, RollingUpgradeWithEpoc
     # No node of the old hub is left to have copied these.
     self.write_round(hub[0], shops, written)
     self.assert_copies(hub[0], shops, written)
-    cluster.wait_until_none(lambda: [
+    harness.wait_until_none(lambda: [
         edge for edge in self.ctl(hub[0], "mirror", "list", "-o", "json").json["edges"]
         if not edge["certificate_expires_at_ms"]])
     self.assertEqual(old.stop(), 0)
@@ -571,11 +567,12 @@ class RollingUpgradeWithMirrors(MixedRepair, OldSnapshot, RollingUpgradeWithEpoc
         self.assertEqual(edges.values(edge, prefix), written[prefix], edge.name)
 
 
-class FromVersionWithMirrorsTest(RollingUpgradeWithMirrors, LeftByAWrongClock, edges.TestCase):
+class FromVersionWithMirrorsTest(RollingUpgradeWithMirrors, LeftByAWrongClock,
+                                 edges.MirrorTestCase):
   knows_lists = False
 
 
-class FromVersionWithListsTest(RollingUpgradeWithMirrors, edges.TestCase):
+class FromVersionWithListsTest(RollingUpgradeWithMirrors, edges.MirrorTestCase):
   knows_lists = True
 
   def test_each_version_changes_the_lists_and_sorted_sets_of_the_other(self):
@@ -586,7 +583,7 @@ class FromVersionWithListsTest(RollingUpgradeWithMirrors, edges.TestCase):
     pushed = []
     for node in (old, new, old, new):
       with contextlib.closing(ports.Client(ports.port_of(node))) as client:
-        cluster.wait_until_none(lambda: {client("ping")} - {"+PONG"})
+        harness.wait_until_none(lambda: {client("ping")} - {"+PONG"})
         pushed.append(b"%d" % len(pushed))
         self.assertEqual(client.pipeline(("rpush", "l", pushed[-1]), "lrange l 0 -1",
                                          ("zadd", "z", -len(pushed), pushed[-1]), "zrange z 0 -1"),

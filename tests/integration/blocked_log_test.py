@@ -12,8 +12,8 @@ import termios
 
 import grpc
 
-import harness
-from harness import slipctl
+from tests import harness
+from tests.harness import slipctl
 
 QUEUED_BYTES_MAX = 1 << 20
 

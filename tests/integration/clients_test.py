@@ -6,8 +6,8 @@ import hashlib
 
 import grpc
 
-import harness
-from harness import slipctl, wait_until
+from tests import harness
+from tests.harness import slipctl, wait_until
 
 kv_pb2, kv_pb2_grpc, admin_pb2, admin_pb2_grpc = harness.stubs("kv", "admin")
 

@@ -9,8 +9,8 @@ import socketserver
 import struct
 import threading
 
-import harness
-from harness import slipctl, wait_until
+from tests import harness
+from tests.harness import slipctl, wait_until
 
 
 def import_lines(node: harness.Daemon, lines: dict):

@@ -4,8 +4,8 @@
 import json
 import subprocess
 
-import harness
-from metrics_test import promtool
+from tests import harness
+from tests.integration.metrics_test import promtool
 
 MINUTES = 20  # The panels are read at the end of this time.
 DIES_AT = 10

@@ -5,8 +5,8 @@ import os
 import re
 import subprocess
 
-import harness
-from harness import slipctl
+from tests import harness
+from tests.harness import slipctl
 
 DEMO = os.path.abspath(os.path.join("tools", "demo.sh"))
 SECONDS_MAX = 240

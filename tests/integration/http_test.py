@@ -14,8 +14,8 @@ import urllib.parse
 
 import grpc
 
-import harness
-from harness import slipctl, wait_until
+from tests import harness
+from tests.harness import slipctl, wait_until
 
 EXPIRY = "Slipstream-Expires-At-Ms"
 JSON = {"Content-Type": "application/json"}

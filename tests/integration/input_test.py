@@ -4,7 +4,7 @@
 import http.client
 import time
 
-import harness
+from tests import harness
 
 USAGE = 2
 

@@ -16,7 +16,7 @@ import threading
 
 import grpc
 
-import harness
+from tests import harness
 
 kv_pb2, kv_pb2_grpc = harness.stubs("kv")
 admin_pb2, admin_pb2_grpc = harness.stubs("admin")

@@ -10,8 +10,8 @@ import subprocess
 import time
 from typing import Dict, List, NamedTuple
 
-import harness
-from harness import slipctl
+from tests import harness
+from tests.harness import slipctl
 
 ADMIN = "--admin-listen=127.0.0.1:0"
 

@@ -8,8 +8,8 @@ import signal
 import grpc
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
-import harness
-from harness import slipctl, wait_until
+from tests import harness
+from tests.harness import slipctl, wait_until
 
 FLAGS = ("--gossip-interval=100ms", "--admin-listen=127.0.0.1:0")
 SECONDS_MAX = harness.CONVERGE_SECONDS_MAX

@@ -25,7 +25,7 @@ fi
 mkdir "$work/tests"
 unittest=(
   env PACKAGES="$packages" SYSROOT="$sysroot" TEST_TMPDIR="$work/tests"
-  PYTHONPATH=tests/integration:tests/integration/packages /usr/bin/python3 -B -m unittest --verbose
+  tests/python.sh -m unittest --verbose "${tests[@]/#/tests.integration.packages.}"
 )
 
 if [[ $EUID -eq 0 ]]; then
@@ -33,9 +33,9 @@ if [[ $EUID -eq 0 ]]; then
   # files are in memory, as a disk takes a minute to write and remove so many.
   # shellcheck disable=SC2016
   unshare --mount --cgroup --pid --kill-child --mount-proc \
-    sh -ec 'mount --types=tmpfs none "$0"; exec "$@"' "$work/tests" "${unittest[@]}" "${tests[@]}"
+    sh -ec 'mount --types=tmpfs none "$0"; exec "$@"' "$work/tests" "${unittest[@]}"
 else
-  "${unittest[@]}" "${tests[@]}"
+  "${unittest[@]}"
   echo "Only root can install the packages and run the containers." >&2
   exit 77
 fi

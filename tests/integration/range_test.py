@@ -12,10 +12,9 @@ import threading
 
 import grpc
 
-import fake_node
-import harness
-from harness import read_until, slipctl
-from slipctl_test import ERROR, OK, TIMEOUT, UNREACHABLE, USAGE, SlipctlTest
+from tests import harness
+from tests.harness import fake_node, read_until, slipctl
+from tests.integration.slipctl_test import ERROR, OK, TIMEOUT, UNREACHABLE, USAGE, SlipctlTest
 
 # In byte order.
 KEYS = ["Z", "a", "a\tb", "a/1", "a/10", "a/2", "a0", "b", "é"]

@@ -4,12 +4,9 @@ clients. Only the ports are others, as somebody may have the README's."""
 
 import os
 import re
-import sys
 
-import harness
-
-sys.path.insert(0, harness.repository_path("tests", "clients", "node"))
-import node_package  # noqa: E402
+from tests import harness
+from tests.harness import node_package
 
 INTERPRETERS = {"sh": None, "python": "/usr/bin/python3 -B", "js": "node --input-type=module"}
 

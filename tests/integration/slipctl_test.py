@@ -14,9 +14,8 @@ import time
 
 import grpc
 
-import fake_node
-import harness
-from harness import slipctl
+from tests import harness
+from tests.harness import fake_node, slipctl
 
 OK, ERROR, USAGE, NOT_FOUND, UNREACHABLE, NOT_CONVERGED, CONFLICT, CORRUPT = range(8)
 TIMEOUT = 124

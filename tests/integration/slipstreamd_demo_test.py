@@ -10,8 +10,8 @@ import socket
 import subprocess
 import time
 
-import harness
-from harness import slipctl
+from tests import harness
+from tests.harness import slipctl
 
 
 class SlipstreamdDemoTest(harness.TestCase):

@@ -8,8 +8,8 @@ import signal
 import socket
 import subprocess
 
-import harness
-from harness import slipctl
+from tests import harness
+from tests.harness import slipctl
 
 
 class StartTest(harness.TestCase):

@@ -10,9 +10,10 @@ import shlex
 import signal
 import subprocess
 
-import harness
-from harness import read_until, slipctl
-from slipctl_test import ERROR, OK, UNREACHABLE, USAGE, VALUE_BYTES_MAX, SlipctlTest
+from tests import harness
+from tests.harness import read_until, slipctl
+from tests.integration.slipctl_test import (ERROR, OK, UNREACHABLE, USAGE, VALUE_BYTES_MAX,
+                                            SlipctlTest)
 
 
 class ImportTest(SlipctlTest):

@@ -12,26 +12,16 @@ import os
 import shutil
 import signal
 import socket
-import sys
 from pathlib import Path
 from typing import List
 
+from tests import harness
+from tests.harness import hosts, manual, network, node_package, wait_until
+
 # Bazel runs a link to this file; the guides are in the tree that the link leads to.
 _ROOT = Path(__file__).resolve().parents[2]
-sys.path[:0] = [str(_ROOT / "tests" / folder)
-                for folder in ("procedures", "integration", "faults", "clients/node")]
-import harness  # noqa: E402
-import hosts  # noqa: E402
-import manual  # noqa: E402
-import network  # noqa: E402
-import node_package  # noqa: E402
-
 APPLICATION_PORT = 3000
 MEMBERS = ["n1", "n2", "n3"]
-
-
-def eventually(condition, what: str):
-  harness.wait_until(condition, harness.VOTE_SECONDS_MAX, what)
 
 
 def is_listening(name: str) -> bool:
@@ -55,7 +45,7 @@ class GuidesTest(harness.TestCase):
       self.copy_client_certificate(name)
       (self.site.hosts[name].home / "app.mjs").write_text(program.text)
     self.follow(start)
-    eventually(lambda: all(map(is_listening, self.names)), "the applications listen")
+    wait_until(lambda: all(map(is_listening, self.names)), what="the applications listen")
     self.assertEqual(self.follow(log_in).splitlines()[-1], '"ada"')
 
     stop, log_out, start_again, ask = self.steps("Lose a site")
@@ -96,7 +86,7 @@ class GuidesTest(harness.TestCase):
     self.follow(change)
     self.assertIn("blue", self.follow(restart_and_read))
     self.site.reconnect()
-    eventually(lambda: self.follow(look) == "green", "nginx serves the change")
+    wait_until(lambda: self.follow(look) == "green", what="nginx serves the change")
     self.assertEqual(host.type("slipctl status >/dev/null 2>&1 || echo $?"), "4\n")
     self.assertEqual(self.unread, [])
 
@@ -151,7 +141,7 @@ class GuidesTest(harness.TestCase):
       self.site.copy_to_host(name)
       self.site.hosts[name].type(start.text.replace(f"{MEMBERS[0]}/", f"{name}/"))
     self.follow(wait)
-    eventually(lambda: self.ready_roles() == ["voter"] * 3, "all members are ready")
+    wait_until(lambda: self.ready_roles() == ["voter"] * 3, what="all members are ready")
     self.assertEqual(self.unread, [])
 
   def add_edge(self, heading: str, name: str):

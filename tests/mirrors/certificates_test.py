@@ -1,22 +1,20 @@
 #!/usr/bin/python3
 """A hub of three keeps the certificates of an edge up to date, while that one writes."""
 
-import os
 import shutil
-import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import edges  # noqa: E402
-from edges import cluster, harness, values, wait_for_problem, wait_until_none  # noqa: E402
-from writer import Writer  # noqa: E402
+from tests import harness
+from tests.harness import cluster, edges, wait_until_none
+from tests.harness.edges import values, wait_for_problem
+from tests.mirrors.writer import Writer
 
 PREFIXES = ("--download=config/", "--upload=shop/")
 NAMES = ("n1", "n2", "n3")
 YEAR = 365 * 24 * 3600
 
 
-class CertificatesTest(edges.TestCase):
+class CertificatesTest(edges.MirrorTestCase):
 
   def setUp(self):
     super().setUp()

@@ -3,16 +3,14 @@
 
 import os
 import shutil
-import sys
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import edges  # noqa: E402
-import network  # noqa: E402
-from edges import cluster, harness, kv, values, wait_for_problem, wait_until_none  # noqa: E402
-from secure_network import SecureNetwork  # noqa: E402
-from writer import Writer  # noqa: E402
+from tests import harness
+from tests.harness import cluster, edges, network, wait_until_none
+from tests.harness.edges import kv, values, wait_for_problem
+from tests.harness.secure_network import SecureNetwork
+from tests.mirrors.writer import Writer
 
 HUB_HOSTS, EDGE_HOSTS = range(1, 7), range(7, 11)
 
@@ -24,7 +22,7 @@ def setUpModule():
   net.drop_calls((hub - 1, edge - 1) for hub in HUB_HOSTS for edge in EDGE_HOSTS)
 
 
-class FleetTest(edges.TestCase):
+class FleetTest(edges.MirrorTestCase):
 
   def setUp(self):
     super().setUp()

@@ -10,20 +10,19 @@ import shutil
 import signal
 import socket
 import socketserver
-import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from edges import (cluster, content, harness, kv, mirror_of, put_all, values,  # noqa: E402
-                   wait_for_problem, wait_until_none)
-from pair import TestCase, ask, noise  # noqa: E402
-from writer import Writer  # noqa: E402
+from tests import harness
+from tests.harness import cluster, wait_until_none
+from tests.harness.edges import content, kv, mirror_of, put_all, values, wait_for_problem
+from tests.mirrors.pair import HubAndEdgeTestCase, ask, noise
+from tests.mirrors.writer import Writer
 
 HEARTBEAT = "--hub-heartbeat=1s"
 
 
-class HubTestCase(TestCase):
+class HubTestCase(HubAndEdgeTestCase):
 
   def states(self) -> list:
     listed = self.ctl(self.hub, "mirror", "list", "-o", "json").json["edges"]

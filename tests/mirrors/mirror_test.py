@@ -7,19 +7,17 @@ import pathlib
 import shutil
 import signal
 import struct
-import sys
 import time
 
 import grpc
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from edges import (SECONDS_MAX, cluster, harness, kv, mirror_of, put_all, values,  # noqa: E402
-                   wait_for_problem, wait_until_none)
-import clocks  # noqa: E402
-from pair import CLOCK_OFFSET, PREFIXES, TestCase, ask, noise  # noqa: E402
+from tests import harness
+from tests.harness import clocks, cluster, wait_until_none
+from tests.harness.edges import SECONDS_MAX, kv, mirror_of, put_all, values, wait_for_problem
+from tests.mirrors.pair import CLOCK_OFFSET, PREFIXES, HubAndEdgeTestCase, ask, noise
 
 
-class CopyTest(TestCase):
+class CopyTest(HubAndEdgeTestCase):
 
   def test_copies_values_expiry_and_deletes_and_nothing_else(self):
     put_all(self.hub, {b"config/%d" % number: noise(1500) for number in range(3000)})
@@ -144,7 +142,7 @@ class CopyTest(TestCase):
     self.assert_mirrored(edge, self.hub)
 
 
-class TellingTest(TestCase):
+class TellingTest(HubAndEdgeTestCase):
 
   def test_an_edge_that_is_cut_off_says_what_waits_also_after_a_restart(self):
     edge = self.start_edge()
@@ -223,7 +221,7 @@ class TellingTest(TestCase):
       self.assertEqual(cluster.outcome_of(put, **wrong), "MESSAGE_INVALID")
 
 
-class GuardTest(TestCase):
+class GuardTest(HubAndEdgeTestCase):
   """Begins with an edge that has mirrored two keys each way."""
 
   CONFIG = {b"config/a": b"1", b"config/b": b"2"}
@@ -381,7 +379,7 @@ class GuardTest(TestCase):
     self.assertIn(b"shop/lease", values(self.hub, b"shop/"))
 
 
-class ClockTest(TestCase):
+class ClockTest(HubAndEdgeTestCase):
 
   def start_edge_with_keys(self, brief_seconds: int):
     """Returns it with keys that last, and brief ones that show when it has acted on its clock."""

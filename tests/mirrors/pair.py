@@ -4,8 +4,9 @@ import http.client
 import os
 import random
 
-import edges
-from edges import SECONDS_MAX, cluster, harness
+from tests import harness
+from tests.harness import cluster, edges
+from tests.harness.edges import SECONDS_MAX
 
 PREFIXES = ("--download=config/", "--upload=shop/")
 CLOCK_OFFSET = os.path.join(os.path.dirname(os.path.dirname(harness.SLIPSTREAMD)),
@@ -24,7 +25,7 @@ def noise(size: int) -> bytes:
   return random.Random(size).randbytes(size)
 
 
-class TestCase(edges.TestCase):
+class HubAndEdgeTestCase(edges.MirrorTestCase):
 
   def setUp(self):
     super().setUp()

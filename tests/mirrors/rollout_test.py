@@ -13,16 +13,13 @@ import os
 import random
 import select
 import subprocess
-import sys
 import threading
 import urllib.request
 from pathlib import Path
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import edges  # noqa: E402
-import network  # noqa: E402
-from edges import cluster, harness  # noqa: E402
-from secure_network import SecureNetwork  # noqa: E402
+from tests import harness
+from tests.harness import cluster, edges, network
+from tests.harness.secure_network import SecureNetwork
 
 VERSION_COUNT = int(os.environ.get("VERSION_COUNT", 200))
 HUB_HOSTS, EDGE_HOSTS = (1, 2, 3), (4, 5, 6, 7, 8)
@@ -131,7 +128,7 @@ class WebHost:
     return (self.home / "log").read_text()[-3000:]
 
 
-class RolloutTest(edges.TestCase):
+class RolloutTest(edges.MirrorTestCase):
 
   def setUp(self):
     super().setUp()

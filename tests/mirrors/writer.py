@@ -3,7 +3,8 @@
 import itertools
 import threading
 
-from edges import cluster, kv, wait_until_none
+from tests.harness import cluster, wait_until_none
+from tests.harness.edges import kv
 
 
 class Writer(threading.Thread):

@@ -7,7 +7,7 @@ import threading
 from pathlib import Path
 from typing import Dict, List
 
-import harness
+from tests import harness
 
 PREFIX = "order/"
 ENDPOINTS = ["n1:7400", "n2:7400", "n3:7400"]

@@ -9,25 +9,20 @@ is lost, and the watcher is current. A new procedure gets a method here, or the 
 import contextlib
 import http.client
 import json
-import os
 import re
 import shutil
 import socket
 import ssl
-import sys
 import time
 from pathlib import Path
 
-_TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path[:0] = [os.path.join(_TESTS, folder) for folder in ("procedures", "integration", "faults")]
-import clients  # noqa: E402
-import harness  # noqa: E402
-import hosts  # noqa: E402
-import manual  # noqa: E402
-import network  # noqa: E402
+from tests import harness
+from tests.harness import hosts, manual, network, wait_until
+from tests.procedures import clients
 
 GRPC_PORT = 7400
 ADMIN_PORT = 7480
+SECONDS_MAX = harness.CONVERGE_SECONDS_MAX
 SNAPSHOT_OF_THE_PAGE = "backups/slip-20260131T120000Z-0123456789abcdef"
 
 # In the order in which they are gone through, each with the method of ProceduresTest that does so.
@@ -58,10 +53,6 @@ TYPED_ELSEWHERE = {
     ("security", "Make certificates"), ("security", "The status page in a browser"),
     ("security", "Clients in other languages"),
 }
-
-
-def eventually(condition, what: str):
-  return harness.wait_until(condition, harness.CONVERGE_SECONDS_MAX, what)
 
 
 class ProceduresTest(harness.TestCase):
@@ -146,7 +137,8 @@ class ProceduresTest(harness.TestCase):
     lost = self.keep_copy("gone")
     self.assertEqual(self.who_lets_in(lost), self.members)
     self.follow(revoke, install)
-    eventually(lambda: self.who_lets_in(lost) == [], "the revoked client is locked out")
+    wait_until(lambda: self.who_lets_in(lost) == [], SECONDS_MAX,
+               "the revoked client is locked out")
     self.follow(make_anew)
     self.assertEqual((self.who_lets_in("gone"), self.who_lets_in(lost)), (self.members, []))
     self.follow(revoke, install)  # Or the next authority would have to take it over.
@@ -155,8 +147,8 @@ class ProceduresTest(harness.TestCase):
     # An accomplice of the revoked node, who has not got the list.
     accomplice = self.keep_copy("app")
     self.follow(revoke, install)
-    eventually(lambda: all(self.scrape(name)['slipstream_peer_up{peer="n3:7400"}'] == 0
-                           for name in ("n1", "n2")), "the others have dropped n3")
+    wait_until(lambda: all(self.scrape(name)['slipstream_peer_up{peer="n3:7400"}'] == 0
+                           for name in ("n1", "n2")), SECONDS_MAX, "the others have dropped n3")
     self.assertEqual(self.slipctl("n3", "put", "from n3", "1", client=accomplice).code, 0)
     self.assertEqual(self.slipctl("n1", "put", "for n3", "1", "--level=quorum").code, 0)
     self.await_exchanges("n3")
@@ -177,7 +169,8 @@ class ProceduresTest(harness.TestCase):
     shutil.copy(self.site.home / "app/ca.crt", self.site.home / former)
     with (self.site.home / former / "ca.crt").open("a") as file:
       file.write(old_authority)
-    eventually(lambda: self.who_lets_in(former) == [], "the old authority counts no more")
+    wait_until(lambda: self.who_lets_in(former) == [], SECONDS_MAX,
+               "the old authority counts no more")
     self.assertEqual(self.pids(), pids)
 
   def restart_in_turn(self, restart, wait):
@@ -215,7 +208,7 @@ class ProceduresTest(harness.TestCase):
     node_id = self.slipctl("n3", "status", "-o", "json").json["node_id"]
     written = self.writer.acknowledged.copy()
     self.follow(empty)
-    eventually(lambda: self.ask("n3", "/readyz").status == 200, "n3 is ready")
+    wait_until(lambda: self.ask("n3", "/readyz").status == 200, SECONDS_MAX, "n3 is ready")
     self.assertLessEqual(written.items(), self.orders_at("n3").items())
     self.follow(wait)
     self.assertNotEqual(self.slipctl("n3", "status", "-o", "json").json["node_id"], node_id)
@@ -347,8 +340,8 @@ class ProceduresTest(harness.TestCase):
   def await_certificates_shown(self):
     for name in self.members:
       made = ssl.PEM_cert_to_DER_cert((self.site.home / name / "tls.crt").read_text())
-      eventually(lambda: self.shown(name, GRPC_PORT) == self.shown(name, ADMIN_PORT) == made,
-                 f"{name} shows its new certificate")
+      wait_until(lambda: self.shown(name, GRPC_PORT) == self.shown(name, ADMIN_PORT) == made,
+                 SECONDS_MAX, f"{name} shows its new certificate")
 
   def ask(self, name: str, path: str) -> harness.Answer:
     connection = http.client.HTTPSConnection(name, ADMIN_PORT, context=self.tls())
@@ -370,7 +363,7 @@ class ProceduresTest(harness.TestCase):
                  and 'code="OK"' in series)
 
     goal = count() + 4
-    eventually(lambda: count() >= goal, "some exchanges")
+    wait_until(lambda: count() >= goal, SECONDS_MAX, "some exchanges")
 
   def await_roles(self, **roles):
     """Waits until all members know each other in these roles. None: it is not ready."""
@@ -382,7 +375,7 @@ class ProceduresTest(harness.TestCase):
               for member in members if member["role"] != "outside"}
 
     for name in self.members:
-      eventually(lambda: roles_at(name) == roles, f"{name} knows {roles}")
+      wait_until(lambda: roles_at(name) == roles, SECONDS_MAX, f"{name} knows {roles}")
 
   def assert_all_is_well(self):
     self.writer.await_progress()
@@ -392,7 +385,8 @@ class ProceduresTest(harness.TestCase):
     self.watcher.await_keys(written)
     for name in self.members:
       self.assertLessEqual(written.items(), self.orders_at(name).items(), name)
-      eventually(lambda: self.scrape(name)["slipstream_ready"] == 1, f"{name} is ready")
+      wait_until(lambda: self.scrape(name)["slipstream_ready"] == 1, SECONDS_MAX,
+                 f"{name} is ready")
       ends = harness.run(["openssl", "x509", "-inform", "DER", "-noout", "-enddate"],
                          stdin=self.shown(name, GRPC_PORT)).text.strip().removeprefix("notAfter=")
       self.assertEqual(self.scrape(name)["slipstream_certificate_expiry_timestamp_seconds"],

@@ -8,18 +8,15 @@ import contextlib
 import os
 import ssl
 import subprocess
-import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-ROOT = Path(os.path.abspath(__file__)).parents[2]
-sys.path[:0] = [str(ROOT / "tests" / folder) for folder in ("clients", "redis")]
-import nodes  # noqa: E402
-import ports  # noqa: E402
-from nodes import cluster, harness, network  # noqa: E402
+from tests import harness
+from tests.harness import cluster, network, nodes, ports
 
+ROOT = Path(os.path.abspath(__file__)).parents[2]
 CONFIGURATION = (ROOT / "examples/redis/haproxy.cfg").read_text()
 RELEASED_CONFIGURATION = (ROOT / "tests/programs/testdata/haproxy_0.5.0.cfg").read_text()
 DELAY_SECONDS = 0.03
@@ -28,7 +25,7 @@ PAUSE_SECONDS = 2
 BALANCERS = ("127.0.0.1", "127.0.0.2")
 
 
-class BalancerTest(nodes.TestCase):
+class BalancerTest(nodes.NetworkTestCase):
 
   @classmethod
   def setUpClass(cls):

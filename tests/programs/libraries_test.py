@@ -3,14 +3,13 @@
 
 import os
 import subprocess
-import sys
 
 import limits
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(os.path.dirname(HERE), "redis"))
-import ports  # noqa: E402
+from tests import harness
+from tests.harness import cluster, ports
 
+HERE = os.path.dirname(os.path.abspath(__file__))
 PHP = ("/usr/bin/php", "-d", "zend.assertions=1", f"{HERE}/symfony_cases.php")
 
 
@@ -18,7 +17,7 @@ def run(*command: str):
   subprocess.run(command, check=True, timeout=ports.SECONDS_MAX)
 
 
-class LibrariesTest(ports.TestCase):
+class LibrariesTest(ports.RedisTestCase):
 
   def setUp(self):
     super().setUp()
@@ -53,12 +52,12 @@ class LibrariesTest(ports.TestCase):
         self.assertTrue(window.hit(limit, "ada"))
 
 
-class TwoSitesTest(ports.TestCase):
+class TwoSitesTest(ports.RedisTestCase):
 
-  def php(self, job: str, node: ports.cluster.Node) -> subprocess.Popen:
+  def php(self, job: str, node: cluster.Node) -> subprocess.Popen:
     return subprocess.Popen(["/usr/bin/php", f"{HERE}/symfony_sites.php", job],
                             stdout=subprocess.PIPE,
-                            env=ports.harness.environment(SENTINEL=ports.port_of(node)))
+                            env=harness.environment(SENTINEL=ports.port_of(node)))
 
   def outputs_of(self, *runs: subprocess.Popen) -> list:
     outputs = [each.communicate(timeout=ports.SECONDS_MAX)[0] for each in runs]
@@ -66,13 +65,13 @@ class TwoSitesTest(ports.TestCase):
     return outputs
 
   def test_symfonys_tags_hold_in_one_group(self):
-    endpoints = [f"127.0.0.1:{port}" for port in ports.harness.free_ports(2)]
+    endpoints = [f"127.0.0.1:{port}" for port in harness.free_ports(2)]
     one, other = sites = [
         self.start("--redis-scripts", "--redis-group=shop", name=name, listen=endpoint,
                    peers=",".join(endpoints)) for name, endpoint in zip("ab", endpoints)]
-    ports.cluster.wait_for_votes(sites)
-    ports.wait_until_none(lambda: one.slipctl("failover", "--to=a").error)
-    ports.wait_until_none(lambda: "a (active)" not in other.slipctl("status").text)
+    cluster.wait_for_votes(sites)
+    harness.wait_until_none(lambda: one.slipctl("failover", "--to=a").error)
+    harness.wait_until_none(lambda: "a (active)" not in other.slipctl("status").text)
     self.assertEqual(self.outputs_of(self.php("a", one), self.php("b", other)), [b"300"] * 2)
     self.assertEqual(other.slipctl("failover").code, 0)
     self.assertEqual(self.outputs_of(self.php("count", one)), [b"600"])
@@ -81,4 +80,4 @@ class TwoSitesTest(ports.TestCase):
 
 
 if __name__ == "__main__":
-  ports.harness.main()
+  harness.main()

@@ -15,12 +15,11 @@ import threading
 import time
 from pathlib import Path
 
+from tests import harness
+from tests.harness import cluster, network, nodes
+
 HERE = Path(os.path.abspath(__file__)).parent
 ROOT = HERE.parents[1]
-sys.path[:0] = [str(ROOT / "tests" / folder) for folder in ("clients", "redis")]
-import nodes  # noqa: E402
-from nodes import cluster, harness, network  # noqa: E402
-
 PHP = ("/usr/bin/php", "-d", "openssl.cafile=ca.crt")
 CLIENTS = {
     "redis-py": (sys.executable, HERE / "count_redis_py.py"),
@@ -52,7 +51,7 @@ class Counter:
         self.counts.append(int(line))
 
 
-class SentinelTest(nodes.TestCase):
+class SentinelTest(nodes.NetworkTestCase):
 
   def setUp(self):
     super().setUp()
@@ -113,7 +112,7 @@ class SentinelTest(nodes.TestCase):
 
   def await_counting(self):
     goals = {name: len(counter.counts) + 20 for name, counter in self.counters.items()}
-    cluster.wait_until_none(lambda: {name: counter.errors[-1:]
+    harness.wait_until_none(lambda: {name: counter.errors[-1:]
                                      for name, counter in self.counters.items()
                                      if len(counter.counts) < goals[name]})
 
@@ -164,7 +163,7 @@ class SentinelTest(nodes.TestCase):
     counts = self.counters["PHP's sessions"].counts
     begin = len(counts)
     self.network.drop_packets(network.both_ways([0], [1, 2]))
-    cluster.wait_until_none(lambda: not any(each.is_self and each.is_active
+    harness.wait_until_none(lambda: not any(each.is_self and each.is_active
                                             for each in first.report().redis.group_nodes))
     self.await_counting()
     self.assertEqual(counts[begin:], sorted(set(counts[begin:])))

@@ -2,21 +2,16 @@
 """The programs of docs/grpc.md and docs/go.md, typed word for word. Only the port is another."""
 
 import os
-import sys
 
-import page
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
-import harness  # noqa: E402
-
-sys.path.insert(0, harness.repository_path("tests", "clients", "node"))
-import node_package  # noqa: E402
+from tests import harness
+from tests.harness import node_package
+from tests.recipes import page
 
 COMMANDS = {"sh": None, "go": "cat >main.go", "python": "/usr/bin/python3 -", "js": "node -"}
 GO_SECONDS_MAX = 800  # It compiles gRPC.
 
 
-class TestCase(harness.TestCase):
+class ExamplesTestCase(harness.TestCase):
 
   def output_of(self, examples: list, **options) -> str:
     node = self.daemon().start()
@@ -30,7 +25,7 @@ class TestCase(harness.TestCase):
     return done.text
 
 
-class GoTest(TestCase):
+class GoTest(ExamplesTestCase):
 
   def test_a_module_outside_the_checkout_uses_the_library(self):
     os.symlink(os.getcwd(), self.path("slipstream"))
@@ -38,7 +33,7 @@ class GoTest(TestCase):
     self.assertEqual(self.output_of(typed, seconds=GO_SECONDS_MAX, GOPROXY="off"), shown)
 
 
-class ScriptsTest(TestCase):
+class ScriptsTest(ExamplesTestCase):
 
   def assert_prints_its_heading(self, heading: str, **options):
     os.symlink(os.path.abspath("proto"), self.path("proto"))

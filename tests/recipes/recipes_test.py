@@ -14,14 +14,10 @@ import tempfile
 import time
 from pathlib import Path
 
-import page
-
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "clients"))
-import nodes  # noqa: E402
-from nodes import SECONDS_MAX, cluster, harness  # noqa: E402
-
-sys.path.insert(0, harness.repository_path("tests", "clients", "node"))
-import node_package  # noqa: E402
+from tests import harness
+from tests.harness import cluster, node_package, nodes
+from tests.harness.nodes import SECONDS_MAX
+from tests.recipes import page
 
 LANGUAGES = ("python", "js")
 SUFFIXES = {"python": "py", "js": "mjs"}
@@ -85,7 +81,7 @@ class Program(subprocess.Popen):
       assert time.monotonic() < end, f"{self.args} shows {shown}, not {expected}"
 
 
-class RecipesTest(nodes.TestCase):
+class RecipesTest(nodes.NetworkTestCase):
 
   def setUp(self):
     super().setUp()

@@ -7,16 +7,13 @@ import os
 import random
 import shutil
 import ssl
-import sys
 import threading
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import ports  # noqa: E402
-import network  # noqa: E402
-from ports import cluster, harness, wait_until_none  # noqa: E402
-from secure_network import SecureNetwork  # noqa: E402
+from tests import harness
+from tests.harness import cluster, network, ports, wait_until_none
+from tests.harness.secure_network import SecureNetwork
 
 CHECK_HISTORY = os.path.join(os.path.dirname(os.path.dirname(harness.SLIPSTREAMD)), "tests",
                              "linearizability", "check_history")
@@ -45,7 +42,7 @@ def outcome_of(reply, is_get: bool) -> str:
   return "ok" if reply == "+OK" else f"ok {int(reply)}"
 
 
-class ClusterTest(ports.TestCase):
+class ClusterTest(ports.RedisTestCase):
 
   def setUp(self):
     super().setUp()

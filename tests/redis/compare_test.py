@@ -3,12 +3,10 @@
 
 import os
 import random
-import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import ports  # noqa: E402
-from ports import harness  # noqa: E402
+from tests import harness
+from tests.harness import ports
 
 SEEDS = range(int(os.environ.get("SEED_COUNT", 12)))
 # A capital letter stands for a random word: see Commands.word.
@@ -110,7 +108,7 @@ def run(client: ports.Client, commands: list) -> list:
           for index, (command, reply) in enumerate(zip(commands, replies))]
 
 
-class CompareTest(ports.TestCase):
+class CompareTest(ports.RedisTestCase):
 
   def both(self, mode: str) -> list:
     node = self.start("--redis-scripts", "--sync=none", rules=f"--redis-keys=*={mode}")

@@ -4,15 +4,12 @@
 import os
 import signal
 import ssl
-import sys
 import time
 import unittest
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import ports  # noqa: E402
-import network  # noqa: E402
-from ports import cluster, harness, wait_until_none  # noqa: E402
-from secure_network import SecureNetwork  # noqa: E402
+from tests import harness
+from tests.harness import cluster, network, ports, wait_until_none
+from tests.harness.secure_network import SecureNetwork
 
 ROUND_TRIP_SECONDS = 0.1
 
@@ -24,7 +21,7 @@ def setUpModule():
   net.delay_packets(network.both_ways([0, 1], [2]), ROUND_TRIP_SECONDS / 2)
 
 
-class DistanceTest(ports.TestCase):
+class DistanceTest(ports.RedisTestCase):
 
   def setUp(self):
     super().setUp()

@@ -3,13 +3,12 @@
 
 import os
 import signal
-import sys
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import ports  # noqa: E402
-from ports import cluster, harness, port_of, wait_until_none  # noqa: E402
+from tests import harness
+from tests.harness import cluster, ports, wait_until_none
+from tests.harness.ports import port_of
 
 GROUP = ("--redis-group=shop", "--redis-down-after=2s")
 
@@ -22,7 +21,7 @@ def fields_of(words: list) -> dict:
   return dict(zip(words[::2], words[1::2]))
 
 
-class GroupTest(ports.TestCase):
+class GroupTest(ports.RedisTestCase):
 
   def start_members(self, *flags: tuple) -> list:
     endpoints = [f"127.0.0.1:{port}" for port in harness.free_ports(len(flags))]

@@ -4,12 +4,10 @@
 import os
 import select
 import socket
-import sys
 import threading
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import ports  # noqa: E402
-from ports import harness  # noqa: E402
+from tests import harness
+from tests.harness import cluster, ports
 
 
 def relay(listener: socket.socket, address: str, hear):
@@ -24,7 +22,7 @@ def relay(listener: socket.socket, address: str, hear):
       (far if sender is near else near).sendall(sent)
 
 
-class ImportTest(ports.TestCase):
+class ImportTest(ports.RedisTestCase):
 
   def setUp(self):
     super().setUp()
@@ -108,7 +106,7 @@ class ImportTest(ports.TestCase):
                      self.source.pipeline("hello 3", *unordered)[1:])
 
   def test_gives_no_lists_to_a_node_that_does_not_tell_its_rules(self):
-    self.node = ports.cluster.Node(self.path("plain"), "plain")
+    self.node = cluster.Node(self.path("plain"), "plain")
     self.addCleanup(self.node.discard)
     self.node.start()
     self.source.pipeline("rpush l 1", "set a 1")

@@ -9,12 +9,10 @@ import pathlib
 import resource
 import statistics
 import subprocess
-import sys
 import time
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import ports  # noqa: E402
-from ports import cluster, harness, wait_until_none  # noqa: E402
+from tests import harness
+from tests.harness import cluster, ports, wait_until_none
 
 ROUND_COUNT = int(os.environ.get("ROUND_COUNT", 5))
 KEY_COUNT = 100_000
@@ -56,7 +54,7 @@ def mebibytes_of(pid: int) -> float:
   return pages * resource.getpagesize() / 2**20
 
 
-class Benchmark(ports.TestCase):
+class Benchmark(ports.RedisTestCase):
   port_flags = ()
 
   def filled(self, endpoint: str) -> str:

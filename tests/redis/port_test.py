@@ -5,21 +5,19 @@ import concurrent.futures
 import contextlib
 import http.client
 import json
-import os
 import pathlib
 import re
 import socket
 import struct
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import ports  # noqa: E402
-from ports import cluster, encode, harness, wait_until_none  # noqa: E402
+from tests import harness
+from tests.harness import cluster, ports, wait_until_none
+from tests.harness.ports import encode
 
 MEBIBYTE = b"x" * 2**20
 
 
-class OneNodeTest(ports.TestCase):
+class OneNodeTest(ports.RedisTestCase):
 
   def setUp(self):
     super().setUp()
@@ -226,7 +224,7 @@ class OneNodeTest(ports.TestCase):
     self.assertEqual((result, error[:9]), (7, "-NOSCRIPT"))
 
 
-class LoopsTest(ports.TestCase):
+class LoopsTest(ports.RedisTestCase):
 
   def setUp(self):
     super().setUp()
@@ -291,7 +289,7 @@ class LoopsTest(ports.TestCase):
     self.assertCountEqual(sum(counts, []), range(1, self.connect(self.node.start())("incr", "n")))
 
 
-class SizeTest(ports.TestCase):
+class SizeTest(ports.RedisTestCase):
 
   def test_a_transaction_takes_ten_thousand_sessions(self):
     redis = self.connect(self.start())
@@ -316,7 +314,7 @@ class SizeTest(ports.TestCase):
     self.assertEqual(redis.pipeline(("exists", *keys), ("del", *keys)), [len(keys)] * 2)
 
 
-class ReportTest(ports.TestCase):
+class ReportTest(ports.RedisTestCase):
 
   def setUp(self):
     super().setUp()
@@ -361,7 +359,7 @@ class ReportTest(ports.TestCase):
       self.assertRegex(info, f"\n{line}\r")
 
 
-class SettingsTest(ports.TestCase):
+class SettingsTest(ports.RedisTestCase):
 
   def test_wrong_settings_keep_the_node_from_starting(self):
     here, everywhere = "--redis-listen=127.0.0.1:0", "--redis-listen=0.0.0.0:0"
@@ -392,7 +390,7 @@ class SettingsTest(ports.TestCase):
     self.assertIn("--redis-scripts", self.connect(self.start())("eval", "return 1", 0))
 
 
-class PasswordTest(ports.TestCase):
+class PasswordTest(ports.RedisTestCase):
 
   def setUp(self):
     super().setUp()

@@ -1,13 +1,10 @@
 #!/usr/bin/python3
 """Many changes of one collection give the results of single ones, in one write, within memory."""
 
-import os
 import random
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import ports  # noqa: E402
-from ports import harness  # noqa: E402
+from tests import harness
+from tests.harness import ports
 
 # The key stands in place of K, a random word in place of W, and a number in place of N.
 EDITS = (("hset K W N", "hdel K W W", "hincrby K W N", "hsetnx K W N"),
@@ -37,7 +34,7 @@ def commands_for(seed: int, key: str) -> list:
           for form in (*forms[:1], "expire K 9999", *forms, *DUMPS)]
 
 
-class RowsTest(ports.TestCase):
+class RowsTest(ports.RedisTestCase):
 
   def setUp(self):
     super().setUp()

@@ -1,12 +1,8 @@
 #!/usr/bin/python3
 """Debian's redis-server and a node run the same scripts, and must reply with the same bytes."""
 
-import os
-import sys
-
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import ports  # noqa: E402
-from ports import harness  # noqa: E402
+from tests import harness
+from tests.harness import ports
 
 KEYS = ("text", "hash", "set", "absent")
 # In these tables each line is a script.
@@ -90,7 +86,7 @@ def reply_bytes(client: ports.Client, *words) -> bytes:
   return received
 
 
-class ScriptsTest(ports.TestCase):
+class ScriptsTest(ports.RedisTestCase):
 
   def setUp(self):
     super().setUp()

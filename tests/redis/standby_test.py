@@ -9,15 +9,13 @@ import shutil
 import signal
 import socket
 import subprocess
-import sys
 import time
 from pathlib import Path
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import ports  # noqa: E402
-import network  # noqa: E402
-from ports import cluster, encode, harness, wait_until_none  # noqa: E402
-from relay import Relay  # noqa: E402
+from tests import harness
+from tests.harness import cluster, network, ports, wait_until_none
+from tests.harness.ports import encode
+from tests.harness.relay import Relay
 
 FLAGS = (*cluster.FLAGS, "--redis-listen=127.0.0.1:0", ports.RULES, ports.LOOPS,
          "--admin-listen=127.0.0.1:0")
@@ -28,7 +26,7 @@ def fetch(node: cluster.Node, path: str) -> harness.Answer:
     return harness.ask(connection, "GET", path)
 
 
-class StandbyTest(ports.TestCase):
+class StandbyTest(ports.RedisTestCase):
 
   def start_voters(self, count: int) -> list:
     nodes = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(count)], FLAGS)

@@ -7,18 +7,16 @@ import os
 import pty
 import shlex
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import ports  # noqa: E402
-from ports import harness  # noqa: E402
+from tests import harness
+from tests.harness import ports
 
 PREFIX = "--prefix=redis/0/"
 PARTS = ("", "deadline:", "keep-alive:", "logout:")
 WARNING = "without --sessions"
 
 
-class NodeTest(ports.TestCase):
+class NodeTest(ports.RedisTestCase):
 
   def setUp(self):
     super().setUp()
@@ -161,7 +159,7 @@ class NodeTest(ports.TestCase):
       self.assertNotIn("unknown flag", error.error)
 
 
-class FilesTest(ports.TestCase):
+class FilesTest(ports.RedisTestCase):
 
   def test_a_certificate_has_four_grants_for_each_prefix(self):
     authority = f"--ca-dir={self.path('ca')}"

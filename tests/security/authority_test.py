@@ -5,8 +5,10 @@ import pathlib
 import re
 import shutil
 
-import certified_cluster
-from certified_cluster import harness, shown_at, wait_until
+from tests import harness
+from tests.harness import wait_until
+from tests.security import certified_cluster
+from tests.security.certified_cluster import shown_at
 
 ALL = ("n1", "n2", "n3", "app")
 KEY_ID = re.compile(r"\(key ([0-9a-f]{8})\)")
@@ -21,7 +23,7 @@ def all_files() -> dict:
           for path in pathlib.Path(name).rglob("*") if path.is_file()}
 
 
-class AuthorityTest(certified_cluster.TestCase):
+class AuthorityTest(certified_cluster.CertifiedTestCase):
 
   def step(self, node: harness.Daemon, verb: str, *arguments: str) -> harness.Result:
     return self.ctl(node, "cert", f"{verb}-authority", *(arguments or ALL), "--ca-dir", "ca")
@@ -51,12 +53,14 @@ class AuthorityTest(certified_cluster.TestCase):
         hand_out()
         shutil.copy("former/ca.crt", "gone")
         for node in nodes:
-          wait_until(lambda: shown_at(node.endpoint) == read(f"{node.name}/tls.crt"), "it is shown")
+          wait_until(lambda: shown_at(node.endpoint) == read(f"{node.name}/tls.crt"),
+                     what="it is shown")
           self.assertIn("refused the certificate", self.ctl(node, "status", client="gone").error)
           self.assertEqual(self.ctl(node, "get", "all", client="former").code == 0, verb != "drop")
         self.await_all(nodes)
     self.assertNotIn(old_key, read("ca/ca.key"))
-    refusal = wait_until(lambda: re.search("another authority.*writer app", nodes[0].log()), "told")
+    refusal = wait_until(lambda: re.search("another authority.*writer app", nodes[0].log()),
+                         what="told")
     self.assertEqual(len(set(KEY_ID.findall(refusal.group()))), 2, refusal)
     for node in nodes:
       self.assertEqual(node.stop(), 0)

@@ -12,15 +12,13 @@ import re
 import shutil
 import socket
 import ssl
-import sys
 import threading
 from typing import Callable, Iterator, List
 
 import grpc
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                "integration"))
-import harness  # noqa: E402
+from tests import harness
+from tests.harness import wait_until
 
 kv_pb2, kv_pb2_grpc = harness.stubs("kv")
 
@@ -60,11 +58,7 @@ def metric(node: harness.Daemon, name: str) -> float:
   return float(re.search(f"^slipstream_{name} (.*)$", text, re.MULTILINE).group(1))
 
 
-def wait_until(condition, what: str):
-  return harness.wait_until(condition, SECONDS_MAX, what)
-
-
-class TestCase(harness.TestCase):
+class CertifiedTestCase(harness.TestCase):
   """Names of directories are relative to the test's own, where slipctl runs."""
 
   def setUp(self):
@@ -95,7 +89,8 @@ class TestCase(harness.TestCase):
     for node in nodes:
       self.copy_to_host(node.name)
     for node, count in zip(nodes, counts):
-      wait_until(lambda: node.log().count("certificates_taken_up") > count, "the files are seen")
+      wait_until(lambda: node.log().count("certificates_taken_up") > count,
+                 what="the files are seen")
 
   def copy_to_host(self, name: str):
     """Changes all files of a node at once, as Kubernetes does."""
@@ -137,7 +132,7 @@ class TestCase(harness.TestCase):
     """Waits until each node gets a write through to all others."""
     for node in nodes:
       wait_until(lambda: self.ctl(node, "put", "all", "1", "--level=all").code == 0,
-                 f"{node.name} reaches all")
+                 what=f"{node.name} reaches all")
 
   def channel(self, node: harness.Daemon, client: str = "app") -> grpc.Channel:
     files = (pathlib.Path(client, name).read_bytes() for name in ("ca.crt", "tls.key", "tls.crt"))

@@ -6,8 +6,10 @@ import pathlib
 import socket
 import subprocess
 
-import certified_cluster
-from certified_cluster import end_of, harness, metric, wait_until
+from tests import harness
+from tests.harness import wait_until
+from tests.security import certified_cluster
+from tests.security.certified_cluster import end_of, metric
 
 AUTHORITY = "basicConstraints=critical,CA:TRUE\nkeyUsage=keyCertSign,cRLSign\n"
 
@@ -52,7 +54,7 @@ def list_revoking(name: str, issuer: str) -> str:
   return read("list")
 
 
-class ChainTest(certified_cluster.TestCase):
+class ChainTest(certified_cluster.CertifiedTestCase):
 
   def start_two(self, root_days: int = 3650, between_days: int = 900) -> list:
     sign("root", "root", AUTHORITY, root_days)
@@ -89,7 +91,7 @@ class ChainTest(certified_cluster.TestCase):
       with self.assertRaisesRegex(harness.StartError, fault):
         self.daemon("other", flags=("--tls-dir=n1",)).start()
       self.copy_to_host("n1")
-      wait_until(lambda: fault in self.status(nodes[0]), "the running node refuses it")
+      wait_until(lambda: fault in self.status(nodes[0]), what="the running node refuses it")
       self.await_all(nodes)
 
   def assert_ends_with(self, node: harness.Daemon, link: str):
@@ -97,7 +99,8 @@ class ChainTest(certified_cluster.TestCase):
                      end_of(read(f"{link}.crt")))
     self.assertIn("This node's certificate ends on", self.status(node))
     self.assertRegex(self.cert("show", "n1").text, f"until .*when CN={link} ")
-    wait_until(lambda: f"with its authority CN={link} " in node.log(), "the log names the link")
+    wait_until(lambda: f"with its authority CN={link} " in node.log(),
+               what="the log names the link")
 
   def test_a_certificate_ends_with_its_intermediate(self):
     self.assert_ends_with(self.start_two(between_days=10)[0], "between")
@@ -118,7 +121,7 @@ class ChainTest(certified_cluster.TestCase):
                      "the certificate of its authority CN=between .* expired on")
 
 
-class HostTest(certified_cluster.TestCase):
+class HostTest(certified_cluster.CertifiedTestCase):
 
   def setUp(self):
     super().setUp()

@@ -7,14 +7,14 @@ import os
 import pathlib
 import re
 import ssl
-import sys
 
 import grpc
 from google.protobuf import json_format
 
-sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-import certified_cluster  # noqa: E402
-from certified_cluster import SECONDS_MAX, harness, wait_until  # noqa: E402
+from tests import harness
+from tests.harness import wait_until
+from tests.security import certified_cluster
+from tests.security.certified_cluster import SECONDS_MAX
 
 kv, kv_grpc, admin, admin_grpc = harness.stubs("kv", "admin")
 
@@ -68,13 +68,13 @@ METHODS = {method.name: (module, method) for module in (kv, admin)
            for service in module.DESCRIPTOR.services_by_name.values() for method in service.methods}
 
 
-class TestCase(certified_cluster.TestCase):
+class ShopTestCase(certified_cluster.CertifiedTestCase):
 
   def make_shop(self, *flags: str) -> harness.Result:
     return harness.slipctl("cert", "client", *flags, "shop", "--ca-dir=ca", "--out=shop")
 
 
-class ClusterTest(TestCase):
+class ClusterTest(ShopTestCase):
 
   def setUp(self):
     super().setUp()
@@ -197,14 +197,14 @@ class ClusterTest(TestCase):
     for client, call in (("writer shop", "DeleteRange"), ("writer app", "FetchSnapshot"),
                          ("admin boss", "ChangeMembers")):
       line = f"{client} of the cluster slipstream has called {call}"
-      wait_until(lambda: line in self.node.log(), line)
+      wait_until(lambda: line in self.node.log(), what=line)
     counts = re.findall(r"writer shop [^\n]* was refused Get(?: (\d+) times)?", self.node.log())
     self.assertEqual(sum(int(count or 1) for count in counts), 200)
     self.assertLess(len(counts), 100)
     self.assertNotRegex(self.node.log(), "billing|shop/7")
 
 
-class CertificateTest(TestCase):
+class CertificateTest(ShopTestCase):
 
   def setUp(self):
     super().setUp()

@@ -4,16 +4,12 @@
 import contextlib
 import http.client
 import json
-import os
 import shutil
 import socket
 import ssl
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                "integration"))
-import harness  # noqa: E402
-from harness import ask, slipctl, wait_until  # noqa: E402
+from tests import harness
+from tests.harness import ask, slipctl, wait_until
 
 KEY = "/v1/kv/key"
 

@@ -8,12 +8,14 @@ import time
 
 import grpc
 
-import certified_cluster
-from certified_cluster import (SECONDS_MAX, ask_admin, end_of, harness, kv_pb2, kv_pb2_grpc, metric,
-                               shown_at, wait_until)
+from tests import harness
+from tests.harness import wait_until
+from tests.security import certified_cluster
+from tests.security.certified_cluster import (SECONDS_MAX, ask_admin, end_of, kv_pb2, kv_pb2_grpc,
+                                              metric, shown_at)
 
 
-class LifetimeTest(certified_cluster.TestCase):
+class LifetimeTest(certified_cluster.CertifiedTestCase):
 
   def test_a_renewed_certificate_is_shown_to_clients_and_to_peers(self):
     nodes = self.start_three()
@@ -25,7 +27,7 @@ class LifetimeTest(certified_cluster.TestCase):
       for node in nodes:
         new = pathlib.Path(node.name, "tls.crt").read_text("ascii")
         for port in (node.endpoint, node.admin()):
-          wait_until(lambda: shown_at(port) == new, f"{port} shows the new certificate")
+          wait_until(lambda: shown_at(port) == new, what=f"{port} shows the new certificate")
         self.assertEqual(metric(node, "certificate_expiry_timestamp_seconds"), end_of(new))
         status = self.ctl(node, "status", "-o", "json").json
         self.assertEqual(status["certificate_expires_at_ms"], 1000 * end_of(new))
@@ -56,7 +58,7 @@ class LifetimeTest(certified_cluster.TestCase):
   def assert_cut_off(self, outcast: harness.Daemon, kv, others: list, why: str):
     """`kv` is a client of `outcast`, on a connection that stands."""
     for node in others:
-      wait_until(lambda: why in self.status(node), f"{node.name} says why it leaves it out")
+      wait_until(lambda: why in self.status(node), what=f"{node.name} says why it leaves it out")
     kv.Put(kv_pb2.PutRequest(key=b"from-outside", value=b"1"), SECONDS_MAX)
     # Each of these writes is pushed to all peers, and rounds of gossip go by meanwhile.
     for node in others * 5:
@@ -72,7 +74,7 @@ class LifetimeTest(certified_cluster.TestCase):
     self.install([outcast])
     self.await_all(nodes)
     self.assertEqual(ask_admin(outcast, "/readyz").status, 200)
-    wait_until(lambda: self.ctl(outcast, "get", "secret").code == 0, "it catches up")
+    wait_until(lambda: self.ctl(outcast, "get", "secret").code == 0, what="it catches up")
 
   def assert_not_ready(self, node: harness.Daemon, why: str):
     ready = ask_admin(node, "/readyz")
@@ -132,7 +134,7 @@ class LifetimeTest(certified_cluster.TestCase):
       self.assertIn("was revoked", ended.exception.details())
 
   def assert_told_and_ready(self, node: harness.Daemon, fault: str):
-    wait_until(lambda: fault in self.status(node), "status names the fault")
+    wait_until(lambda: fault in self.status(node), what="status names the fault")
     ready = ask_admin(node, "/readyz?verbose")
     self.assertEqual(ready.status, 200)
     self.assertIn(fault, ready.body.decode())

@@ -5,11 +5,8 @@ import os
 import pathlib
 import re
 import shutil
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                "integration"))
-import harness  # noqa: E402
+from tests import harness
 
 INTERPRETERS = {"sh": None, "python": "/usr/bin/python3", "js": "node"}
 

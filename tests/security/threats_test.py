@@ -5,16 +5,13 @@ import contextlib
 import os
 import socket
 import subprocess
-import sys
 import time
 import urllib.request
 
 import grpc
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                "integration"))
-import harness  # noqa: E402
-from harness import slipctl, wait_until  # noqa: E402
+from tests import harness
+from tests.harness import slipctl, wait_until
 
 kv_pb2, kv_pb2_grpc, admin_pb2, admin_pb2_grpc, peer_pb2, peer_pb2_grpc = harness.stubs(
     "kv", "admin", "peer")

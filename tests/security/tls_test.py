@@ -6,13 +6,9 @@ import re
 import socket
 import ssl
 import subprocess
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                "integration"))
-import harness  # noqa: E402
-from harness import slipctl, wait_until  # noqa: E402
-
+from tests import harness
+from tests.harness import slipctl, wait_until
 
 # What an authority may do, and what the certificates of a node and of a client need.
 EXTENSIONS = """

@@ -16,8 +16,9 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import List, Optional, Sequence
 
-import web
-from web import Address, Page
+from tests.harness import nodes
+from tests.sessions import web
+from tests.sessions.web import Address, Page
 
 # So many browsers act at a time, each with up to three requests.
 ACTIVE_COUNT = 12
@@ -219,7 +220,7 @@ class Crowd:
     with self._mutex:
       for goal in range(self.counts["actions"] + 1, self.counts["actions"] + count + 1):
         if not self._mutex.wait_for(lambda: self.counts["actions"] >= goal,
-                                    4 * web.nodes.SECONDS_MAX):
+                                    4 * nodes.SECONDS_MAX):
           raise AssertionError("the browsers stand still")
 
   def check(self):

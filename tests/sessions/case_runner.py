@@ -7,8 +7,8 @@ and `read`, which returns the value and the hours left, or None.
 import re
 import time
 
-from cases import NEVER, PREFIXES, Case, Deadline
-from cluster import SECONDS_MAX, kv
+from tests.harness.cluster import SECONDS_MAX, kv
+from tests.sessions.cases import NEVER, PREFIXES, Case, Deadline
 
 HOUR_MS = 3_600_000
 PREFIX = "redis/0/"  # Of every store's keys.

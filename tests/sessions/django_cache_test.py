@@ -4,7 +4,6 @@
 import asyncio
 import decimal
 import pickle
-import sys
 import time
 import warnings
 from concurrent.futures import ThreadPoolExecutor
@@ -12,12 +11,11 @@ from concurrent.futures import ThreadPoolExecutor
 from django.conf import settings
 from django.core.cache.backends.base import CacheKeyWarning
 
-import web
-from web import nodes
+from tests.harness import nodes
+from tests.sessions import web
 
-sys.path.insert(0, web.PYTHON_LIBRARY)
-from slipstream_kv import Error  # noqa: E402
-from slipstream_kv.django import Cache  # noqa: E402
+from slipstream_kv import Error
+from slipstream_kv.django import Cache
 
 SECONDS_MAX = nodes.SECONDS_MAX
 HOUR = 3600
@@ -25,7 +23,7 @@ MIB = 1 << 20
 SESSION = "django.contrib.sessions.cacheabc"
 
 
-class CacheTest(nodes.TestCase):
+class CacheTest(nodes.NetworkTestCase):
 
   def setUp(self):
     super().setUp()

@@ -3,16 +3,17 @@
 
 import os
 
-import web
-from web import nodes
+from tests import harness
+from tests.harness import nodes
+from tests.sessions import web
 
 
-class StoreTest(nodes.TestCase):
+class StoreTest(nodes.NetworkTestCase):
 
   def test_cases(self):
-    done = nodes.harness.run([web.NODE, os.path.join(web.HERE, "express_store_cases.js")],
-                             seconds=8 * nodes.SECONDS_MAX, ENDPOINT=self.start_node().endpoint,
-                             **web.node_variables())
+    done = harness.run([web.NODE, os.path.join(web.HERE, "express_store_cases.js")],
+                       seconds=8 * nodes.SECONDS_MAX, ENDPOINT=self.start_node().endpoint,
+                       **web.node_variables())
     self.assertEqual(done.code, 0, done.text + done.error)
 
 

@@ -1,8 +1,9 @@
 """Makes one node look like a cluster in which deadlines are still under way."""
 
 import grpc
-from cluster import kv
-from proxy import Proxy
+
+from tests.harness.cluster import kv
+from tests.harness.proxy import Proxy
 
 
 class LaggingNode(Proxy):

@@ -2,14 +2,10 @@
 """Holds the mode `session` of the Redis port to the table that the libraries run too."""
 
 import functools
-import os
-import sys
 
-sys.path.append(os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "redis"))
-import ports  # noqa: E402
-
-import case_runner  # noqa: E402
-import cases  # noqa: E402
+from tests import harness
+from tests.harness import ports
+from tests.sessions import case_runner, cases
 
 
 def ask(redis: ports.Client, method: str, name: str, *arguments):
@@ -28,7 +24,7 @@ def ask(redis: ports.Client, method: str, name: str, *arguments):
   assert reply in ("+OK", 0, 1), reply
 
 
-class PortTest(ports.TestCase):
+class PortTest(ports.RedisTestCase):
 
   def test_the_table_of_cases(self):
     node = self.start(rules="--redis-keys=*=session")
@@ -39,4 +35,4 @@ class PortTest(ports.TestCase):
 
 
 if __name__ == "__main__":
-  ports.harness.main()
+  harness.main()

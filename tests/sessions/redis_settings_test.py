@@ -8,8 +8,9 @@ import shlex
 import subprocess
 import sys
 
-import web
-from web import nodes
+from tests import harness
+from tests.harness import nodes
+from tests.sessions import web
 
 PORT_PAGE, PAGE = (pathlib.Path(web.ROOT, "docs", name).read_text(encoding="utf-8")
                    for name in ("redis.md", "redis_programs.md"))
@@ -60,10 +61,10 @@ def cell_of(program: str, heading: str) -> str:
 
 
 def keys_of(node) -> list:
-  return nodes.harness.slipctl("list", "--keys-only", endpoint=node.endpoint).text.split()
+  return harness.slipctl("list", "--keys-only", endpoint=node.endpoint).text.split()
 
 
-class SettingsTest(nodes.TestCase):
+class SettingsTest(nodes.NetworkTestCase):
   """The pages' port is free, as this program has a network of its own."""
 
   def setUp(self):

@@ -1,8 +1,7 @@
 #!/usr/bin/python3
 """Holds the stores of both frameworks to the same rules, through a site that uses the store.
 
-To run it without Bazel: SLIPSTREAM_BINARIES=bazel-bin tests/sessions/sessions_test.py
---framework=django
+It needs --framework, such as --framework=django.
 With --daemon=PATH, the nodes run that program in place of this tree's.
 """
 
@@ -18,15 +17,12 @@ import sys
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import web
-from web import nodes
+from tests import harness
+from tests.harness import cluster, network, nodes
+from tests.harness.cluster import kv
+from tests.sessions import case_runner, cases, web
+from tests.sessions.lagging_node import LaggingNode
 
-# These need the path that web.py sets.
-import case_runner
-import cases
-from lagging_node import LaggingNode
-
-cluster, harness, kv = nodes.cluster, nodes.harness, nodes.cluster.kv
 SECONDS_MAX = nodes.SECONDS_MAX
 HOUR = 3600
 DAY = 24 * HOUR
@@ -71,7 +67,7 @@ def with_older_cookie(value: bytes, seconds: float) -> bytes:
   return json.dumps(data).encode()
 
 
-class TestCase(nodes.TestCase):
+class SiteTestCase(nodes.NetworkTestCase):
 
   def start_program(self, python: str, node: str, at, options: dict) -> subprocess.Popen:
     """Starts whichever of two programs is in the framework's language."""
@@ -133,7 +129,7 @@ class TestCase(nodes.TestCase):
     return released["cookies"]
 
 
-class RecordsTest(TestCase):
+class RecordsTest(SiteTestCase):
   """The library's rules on planted records, without a framework."""
 
   def setUp(self):
@@ -201,7 +197,7 @@ class RecordsTest(TestCase):
     self.check("kept alive before", cases.BARE | {cases.KEEP_ALIVE: ("", 5)}, *prolonged)
 
 
-class OneNodeTest(TestCase):
+class OneNodeTest(SiteTestCase):
 
   def setUp(self):
     super().setUp()
@@ -341,7 +337,7 @@ class OneNodeTest(TestCase):
     self.assertEqual(site.view(ada).user, "ada")
 
 
-class ClusterTest(TestCase):
+class ClusterTest(SiteTestCase):
 
   def setUp(self):
     super().setUp()
@@ -482,9 +478,9 @@ def main():
   parser = argparse.ArgumentParser(add_help=False)
   parser.add_argument("--framework", choices=("django", "express"), required=True)
   parser.add_argument("--daemon", default=harness.SLIPSTREAMD)
-  nodes.network.become_router()
+  network.become_router()
   vars(flags).update(vars(cluster.take_flags(parser)))
-  TestCase.program = flags.daemon
+  SiteTestCase.program = flags.daemon
   nodes.main()
 
 

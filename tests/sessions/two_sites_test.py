@@ -16,11 +16,10 @@ import subprocess
 import sys
 import time
 
-import browsers
-import web
-from web import nodes
+from tests import harness
+from tests.harness import cluster, network, nodes
+from tests.sessions import browsers, web
 
-cluster, harness, network = nodes.cluster, nodes.harness, nodes.network
 # The nodes catch up while the browsers take most of the machine.
 cluster.SECONDS_MAX *= 5
 
@@ -141,7 +140,8 @@ class TwoSites:
       replace = ("member", "replace", "b1", b3.endpoint, "--yes", f"--timeout={nodes.SECONDS_MAX}s")
       with self.losing(b1):
         # On a busy machine the new node may answer too late for the first command.
-        cluster.wait_until_none(lambda: (done := a1.slipctl(*replace)).code and done)
+        harness.wait_until_none(lambda: (done := a1.slipctl(*replace)).code and done,
+                                cluster.SECONDS_MAX)
         self.crowd.await_actions(BROWSER_COUNT // 4)
         self.assertEqual(b1.stop(), 0)
       self.nodes[self.nodes.index(b1)] = b3
@@ -170,7 +170,7 @@ class TwoSites:
     return min(measure() for _ in range(5))
 
 
-class OwnStoresTest(TwoSites, nodes.TestCase):
+class OwnStoresTest(TwoSites, nodes.NetworkTestCase):
 
   shops = os.path.join(web.ROOT, "examples", "sessions")
 
@@ -190,7 +190,7 @@ class OwnStoresTest(TwoSites, nodes.TestCase):
                         PYTHONPATH=f"{self.shops}:{web.PYTHON_LIBRARY}")
 
 
-class RedisPortTest(TwoSites, nodes.TestCase):
+class RedisPortTest(TwoSites, nodes.NetworkTestCase):
 
   shops = os.path.join(web.ROOT, "examples", "redis")
 

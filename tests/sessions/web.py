@@ -8,18 +8,16 @@ import http.cookies
 import json
 import os
 import re
-import sys
 import tempfile
 import urllib.parse
 from typing import NamedTuple, Optional, Tuple
 
+from tests import harness
+from tests.harness import node_package, nodes
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
 PYTHON_LIBRARY = os.path.join(ROOT, "clients", "python")
-sys.path += [os.path.join(ROOT, "tests", "clients"), os.path.join(ROOT, "tests", "clients", "node")]
-import node_package  # noqa: E402
-import nodes  # noqa: E402
-
 NODE = node_package.NODE
 Address = Tuple[str, int]
 _CALLS = re.compile(r'^slipstream_calls_total\{.*method="(\w+)".*\} (\d+)$', re.MULTILINE)
@@ -39,8 +37,8 @@ def ask(address: Address, path: str, cookie: str = "", form: Optional[dict] = No
              "Content-Type": "application/x-www-form-urlencoded"}
   connection = http.client.HTTPConnection(*address, timeout=3 * nodes.SECONDS_MAX)
   with contextlib.closing(connection):
-    answer = nodes.harness.ask(connection, "GET" if form is None else "POST", path,
-                               form and urllib.parse.urlencode(form), headers)
+    answer = harness.ask(connection, "GET" if form is None else "POST", path,
+                         form and urllib.parse.urlencode(form), headers)
   for given in http.cookies.SimpleCookie(answer.headers["Set-Cookie"]).values():
     cookie = given.value and f"{given.key}={given.value}"
   shown = json.loads(answer.body) if answer.status == 200 else {}
@@ -50,7 +48,7 @@ def ask(address: Address, path: str, cookie: str = "", form: Optional[dict] = No
 def calls_of(node) -> collections.Counter:
   """Returns how often each method of a node with --admin-listen was called."""
   with contextlib.closing(http.client.HTTPConnection(node.admin())) as connection:
-    metrics = nodes.harness.ask(connection, "GET", "/metrics").body.decode()
+    metrics = harness.ask(connection, "GET", "/metrics").body.decode()
   counts = collections.Counter()
   for method, count in _CALLS.findall(metrics):
     counts[method] += int(count)

@@ -12,12 +12,13 @@ import threading
 
 import grpc
 
-from fixture import (CONFLICT, ERROR, OK, SECONDS_MAX, USAGE, Running, fake_node, harness, kv,
-                     library, wait_until)
-from folders import INTENT, LOCK, MANIFEST, PREFIX, TestCase, modes, read
+from tests import harness
+from tests.harness import fake_node, wait_until
+from tests.slipctl.fixture import CONFLICT, ERROR, OK, SECONDS_MAX, USAGE, Running, kv, library
+from tests.slipctl.folders import INTENT, LOCK, MANIFEST, PREFIX, FolderTestCase, modes, read
 
 
-def front_of(test: TestCase, transact) -> fake_node.FakeNode:
+def front_of(test: FolderTestCase, transact) -> fake_node.FakeNode:
   """Returns the test's node, with another answer to its writes."""
   return test.fake(Transact=transact, **{
       method: fake_node.forward(test.node.endpoint, fake_node.KV + method)
@@ -27,7 +28,7 @@ def front_of(test: TestCase, transact) -> fake_node.FakeNode:
 class Git:
   """The real git in one working tree, without the settings of this machine."""
 
-  def __init__(self, test: TestCase, top: pathlib.Path, *options: str):
+  def __init__(self, test: FolderTestCase, top: pathlib.Path, *options: str):
     self._scratch = pathlib.Path(test.directory)
     self._command = ["git", "-C", top, "-c", "user.name=Test", "-c", "user.email=test@example.org",
                      "-c", "protocol.file.allow=always", *options]
@@ -53,7 +54,7 @@ class Git:
     gate.unlink()
 
 
-class ApplyTest(TestCase):
+class ApplyTest(FolderTestCase):
 
   def test_applies_only_what_differs_and_the_manifest_last(self):
     self.put(self.node, "c2", "a neighbour")
@@ -296,7 +297,7 @@ class ApplyTest(TestCase):
       self.assertEqual("c/a" in self.keys(), code == OK)
 
 
-class StalledTest(TestCase):
+class StalledTest(FolderTestCase):
   """A front holds up the batch with the files of an apply."""
 
   def setUp(self):
@@ -333,7 +334,7 @@ class StalledTest(TestCase):
   def test_keeps_its_lock_alive_during_a_long_call(self):
     end = self.expect(OK, self.node, "get", LOCK, "-o", "json").json["expires_at_ms"]
     wait_until(lambda: self.expect(OK, self.node, "get", LOCK, "-o", "json").json["expires_at_ms"]
-               > end, "a renewal")
+               > end, what="a renewal")
 
   def test_leaves_no_lock_when_it_is_interrupted(self):
     self.stalled.process.terminate()

@@ -9,8 +9,10 @@ import threading
 
 import grpc
 
-from fixture import (CORRUPT, DIFFERENT, NOT_FOUND, OK, TIMEOUT, USAGE, TestCase, admin, answer,
-                     harness, kv, kv_grpc, slipctl, wait_until)
+from tests import harness
+from tests.harness import wait_until
+from tests.slipctl.fixture import (CORRUPT, DIFFERENT, NOT_FOUND, OK, TIMEOUT, USAGE,
+                                   SlipctlTestCase, admin, answer, kv, kv_grpc, slipctl)
 
 
 def words(result: harness.Result) -> str:
@@ -18,7 +20,7 @@ def words(result: harness.Result) -> str:
   return " ".join(result.text.split())
 
 
-class DiffTest(TestCase):
+class DiffTest(SlipctlTestCase):
   KEY_COUNT = 5000  # More than a page.
 
   def setUp(self):
@@ -72,7 +74,7 @@ class DiffTest(TestCase):
     self.diff(CORRUPT, self.snapshot, self.node.endpoint)
 
 
-class ClusterTest(TestCase):
+class ClusterTest(SlipctlTestCase):
 
   def setUp(self):
     super().setUp()
@@ -101,7 +103,7 @@ class ClusterTest(TestCase):
       result = slipctl(self.nodes[1], "root")
       self.assertNotIn("has root", result.text)
       return result.code == OK and "agree as of" in result.text
-    wait_until(agrees_recently, "an agreement of a moment ago")
+    wait_until(agrees_recently, what="an agreement of a moment ago")
     for a, b in itertools.permutations(self.nodes, 2):
       self.expect(OK, a, "diff", a.endpoint, b.endpoint)
 
@@ -119,7 +121,7 @@ class ClusterTest(TestCase):
     self.assertEqual([copy["state"] for copy in told["copies"]], ["deleted", "deleted", "unknown"])
 
 
-class FakeNodeTest(TestCase):
+class FakeNodeTest(SlipctlTestCase):
   """States that real nodes are in for a moment only."""
 
   def busy_node(self, **fields):

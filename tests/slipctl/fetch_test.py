@@ -14,8 +14,10 @@ import threading
 
 import grpc
 
-from fixture import (CORRUPT, ERROR, OK, SECONDS_MAX, UNREACHABLE, USAGE, Running, TestCase, admin,
-                     fake_node, harness, library, slipctl, wait_until)
+from tests import harness
+from tests.harness import fake_node, wait_until
+from tests.slipctl.fixture import (CORRUPT, ERROR, OK, SECONDS_MAX, UNREACHABLE, USAGE, Running,
+                                   SlipctlTestCase, admin, library, slipctl)
 
 FETCH = fake_node.ADMIN + "FetchSnapshot"
 Request, Response = admin.FetchSnapshotRequest, admin.FetchSnapshotResponse
@@ -77,7 +79,7 @@ class Between(fake_node.FakeNode):
       call.cancel()
 
 
-class FetchTestCase(TestCase):
+class FetchTestCase(SlipctlTestCase):
 
   def setUp(self):
     super().setUp()
@@ -123,7 +125,7 @@ class FetchTest(FetchTestCase):
     writer = threading.Thread(target=write)
     writer.start()
     try:
-      least = wait_until(lambda: len(written), "the first write")
+      least = wait_until(lambda: len(written), what="the first write")
       fetched = self.fetch(nodes, f"--tls-dir={self.path('r')}").json
     finally:
       is_over.set()
@@ -192,7 +194,8 @@ class FetchTest(FetchTestCase):
     peer.kill()
     # A call at a level fails earlier than the node gives its peer up.
     wait_until(lambda: not all(member["reachable"] for member in
-                               slipctl(node, "members", "-o", "json").json["members"]), "it knows")
+                               slipctl(node, "members", "-o", "json").json["members"]),
+               what="it knows")
     self.assertIn("reaches none of its peers", self.fetch(node).error)
     self.assertEqual(self.fetch([node, self.filled(3, name="other")]).json["keys"], 3)
 
@@ -375,12 +378,13 @@ class DamageTest(FetchTestCase):
     self.put(node, "k", "Rotten", "--level=all")
     flip(node, b"Rotten")
     self.assertIn("RECORD_DAMAGED", slipctl(node, "get", "k").error)
-    wait_until(lambda: slipctl(node, "get", "k").code == OK, "it is healed")
+    wait_until(lambda: slipctl(node, "get", "k").code == OK, what="it is healed")
     saved = self.expect(OK, node, "snapshot", "save", self.path("saved"), "-o", "json")
     # The fake gives no snapshot, so the fetch comes back to the node.
     for result in (saved, self.fetch(node), self.fetch([node, self.fake()])):
       self.assertEqual(self.verify(result.json["path"])["root"], node.root())
-    wait_until(lambda: "to damage" not in self.fetch(node).error, "the damaged segment has gone")
+    wait_until(lambda: "to damage" not in self.fetch(node).error,
+               what="the damaged segment has gone")
 
   def test_a_key_that_nobody_can_heal_costs_no_backup(self):
     node = self.filled(3, flags=("--value-cache=0",))
@@ -413,7 +417,8 @@ class BreakTest(FetchTestCase):
 
   def await_partial(self):
     segment = self.backups / "fetch.partial" / f"{1:016x}.log"
-    wait_until(lambda: segment.exists() and segment.stat().st_size == 6 * MIB, "6 MiB have come")
+    wait_until(lambda: segment.exists() and segment.stat().st_size == 6 * MIB,
+               what="6 MiB have come")
 
   def test_goes_on_by_itself(self):
     node = self.filled(MANY)
@@ -546,7 +551,8 @@ class CallTest(FetchTestCase):
     first, _ = self.begin(node)[0], self.begin(node)
     self.assertIn("SNAPSHOT_BUSY", self.fetch(node, code=ERROR).error)
     first.cancel()
-    wait_until(lambda: slipctl(node, "snapshot", "fetch", str(self.backups)).code == OK, "room")
+    wait_until(lambda: slipctl(node, "snapshot", "fetch", str(self.backups)).code == OK,
+               what="room")
 
   def test_lets_go_of_a_client_that_is_mute(self):
     call, _ = self.open(self.filled(10, flags=("--reader-silence-max=1s",)), Request(begin={}))

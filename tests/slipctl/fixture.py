@@ -3,15 +3,11 @@
 import os
 import pathlib
 import subprocess
-import sys
 import tempfile
 
-_TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
-sys.path.insert(0, os.path.join(_TESTS, "integration"))
-sys.path.append(os.path.join(_TESTS, "faults"))
-import fake_node  # noqa: E402
-import harness  # noqa: E402
-from relay import Relay  # noqa: E402
+from tests import harness
+from tests.harness import fake_node, wait_until
+from tests.harness.relay import Relay
 
 OK, ERROR, USAGE, NOT_FOUND, UNREACHABLE, DIFFERENT, CONFLICT, CORRUPT, UNKNOWN = range(9)
 LOCK_LOST = 9
@@ -31,10 +27,6 @@ def slipctl(nodes, *arguments, **options) -> harness.Result:
   return harness.slipctl("--timeout=20s", *arguments, endpoint=endpoints(nodes), **options)
 
 
-def wait_until(condition, what: str):
-  return harness.wait_until(condition, SECONDS_MAX, what)
-
-
 def library(name: str) -> str:
   """Returns the path of a library of this folder, for LD_PRELOAD."""
   return str(pathlib.Path(harness.SLIPCTL).parents[1] / "tests" / "slipctl" / f"{name}.so")
@@ -52,7 +44,7 @@ def answer(message):
   return lambda _request, _context: message.SerializeToString()
 
 
-class TestCase(harness.TestCase):
+class SlipctlTestCase(harness.TestCase):
 
   def expect(self, code: int, nodes, *arguments, **options) -> harness.Result:
     result = slipctl(nodes, *arguments, **options)
@@ -68,7 +60,7 @@ class TestCase(harness.TestCase):
     def named():
       names = {node.status()["epoch"].get("leader") for node in nodes}
       return next((node for node in nodes if names == {node.name}), None)
-    return wait_until(named, "all name one leader")
+    return wait_until(named, what="all name one leader")
 
   def fake(self, **answers) -> fake_node.FakeNode:
     """Returns a node that knows the methods of these names."""
@@ -109,17 +101,17 @@ class TestCase(harness.TestCase):
     flag = f"--tls-dir={self.certify('client', 'app')}"
     for node in nodes:
       wait_until(lambda: slipctl(node, flag, "get", "none", "--level=all").code == NOT_FOUND,
-                 "all vote")
+                 what="all vote")
     # A node that is cut off before all have the first epoch may be called past the relays.
     for node in nodes:
-      wait_until(lambda: slipctl(node, flag, "wait", "--converged").code == OK, "one epoch")
+      wait_until(lambda: slipctl(node, flag, "wait", "--converged").code == OK, what="one epoch")
     return nodes, links, flag
 
 
 class Running:
   """A slipctl that runs beside the test, in a folder of its own."""
 
-  def __init__(self, test: TestCase, nodes, *arguments, prefix: tuple = (), **options):
+  def __init__(self, test: SlipctlTestCase, nodes, *arguments, prefix: tuple = (), **options):
     self.folder = pathlib.Path(tempfile.mkdtemp(dir=test.directory))
     with open(self.folder / "out", "wb") as out, open(self.folder / "error", "wb") as error:
       self.process = subprocess.Popen(
@@ -135,7 +127,7 @@ class Running:
   def until(self, part: str, stream: str = "out") -> str:
     """Returns all that was printed, as soon as `part` is in it."""
     try:
-      wait_until(lambda: part in self.read(stream), repr(part))
+      wait_until(lambda: part in self.read(stream), what=repr(part))
     except AssertionError as error:
       raise AssertionError(f"{error}; slipctl said: {self.read('error')}") from None
     return self.read(stream)
@@ -144,6 +136,6 @@ class Running:
 class Watch(Running):
   """A slipctl watch that has begun."""
 
-  def __init__(self, test: TestCase, nodes, *arguments, timeout: str = "20s", **options):
+  def __init__(self, test: SlipctlTestCase, nodes, *arguments, timeout: str = "20s", **options):
     super().__init__(test, nodes, "watch", f"--timeout={timeout}", *arguments, **options)
     self.until("watching on", "error")

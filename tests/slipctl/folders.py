@@ -4,8 +4,9 @@ import json
 import pathlib
 import shutil
 
-import fixture
-from fixture import OK, harness
+from tests import harness
+from tests.slipctl import fixture
+from tests.slipctl.fixture import OK
 
 PREFIX = "--prefix=c/"
 MANIFEST, LOCK, INTENT = (f"c/.slipstream/{name}" for name in ("manifest", "lock", "intent"))
@@ -20,7 +21,7 @@ def modes(top: pathlib.Path) -> dict:
           for path in (top, *top.rglob("*"))}
 
 
-class TestCase(fixture.TestCase):
+class FolderTestCase(fixture.SlipctlTestCase):
 
   def setUp(self):
     super().setUp()

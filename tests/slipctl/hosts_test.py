@@ -5,13 +5,15 @@ import os
 import pathlib
 import signal
 
-from fixture import CONFLICT, ERROR, NOT_FOUND, OK, SECONDS_MAX, Running, harness, wait_until
-from folders import PREFIX, TestCase, read
+from tests import harness
+from tests.harness import wait_until
+from tests.slipctl.fixture import CONFLICT, ERROR, NOT_FOUND, OK, SECONDS_MAX, Running
+from tests.slipctl.folders import PREFIX, FolderTestCase, read
 
 CHECK = '--check=grep -q good "$SLIPCTL_DIR/a" || { echo "<b>no good</b>"; exit 3; }'
 
 
-class HostsTestCase(TestCase):
+class HostsTestCase(FolderTestCase):
 
   def roll_out(self, text: str, *flags, code: int = OK) -> harness.Result:
     self.write({"a": text})
@@ -31,7 +33,7 @@ class MemberTest(HostsTestCase):
   def sync(self, nodes, *flags) -> Running:
     count = len(self.hosts())
     run = Running(self, nodes, "sync", "app", PREFIX, *flags)
-    wait_until(lambda: len(self.hosts()) > count, "the host has reported")
+    wait_until(lambda: len(self.hosts()) > count, what="the host has reported")
     return run
 
   def test_a_refusal_ends_the_rollout_with_its_output_and_a_rollback_passes(self):
@@ -54,7 +56,7 @@ class MemberTest(HostsTestCase):
     self.assertIn("--exec has failed",
                   self.expect(ERROR, self.node, "rollout", PREFIX, "--wait").text)
     gate.touch()
-    wait_until(lambda: self.hosts() == [("runs", 1)], "the command has passed")
+    wait_until(lambda: self.hosts() == [("runs", 1)], what="the command has passed")
 
   def test_a_later_version_ends_the_wait(self):
     self.publish({"a": "1"})
@@ -91,7 +93,8 @@ class EdgeTest(HostsTestCase):
     self.assertIn("no connected host", self.expect(ERROR, self.node, *wait).error)
     Running(self, self.start_edge("web1"), "sync", "app", PREFIX, CHECK)
     self.start_edge("web2")
-    wait_until(lambda: self.hosts() == [("runs", 1), ("unreported", 0)], "both have checked in")
+    wait_until(lambda: self.hosts() == [("runs", 1), ("unreported", 0)],
+               what="both have checked in")
     self.assertIn("no sync reports at web2", self.expect(ERROR, self.node, *wait).error)
     self.expect(OK, self.node, *wait, "--allow-missing")
     self.assertIn("<b>no good</b>", self.roll_out("bad", code=ERROR).text)
@@ -101,18 +104,18 @@ class EdgeTest(HostsTestCase):
   def test_an_edge_that_restarts_remembers_a_folder_whose_sync_is_gone(self):
     edge = self.start_edge("web1")
     _, second = (Running(self, edge, "sync", "app", PREFIX) for _ in range(2))
-    wait_until(lambda: self.hosts() == [("runs", 1)] * 2, "both have reported")
+    wait_until(lambda: self.hosts() == [("runs", 1)] * 2, what="both have reported")
     second.process.kill()
     edge.stop()
     edge.start()
     self.publish({"a": "2"})
-    wait_until(lambda: sorted(self.hosts()) == [("runs", 2), ("silent", 1)], "one is silent")
+    wait_until(lambda: sorted(self.hosts()) == [("runs", 2), ("silent", 1)], what="one is silent")
     self.assertIn("sync is silent", self.expect(OK, self.node, "status").text)
 
     self.assertIn("at an edge", self.expect(ERROR, self.node, "rollout", PREFIX,
                                             "--forget=web1").error)
     self.expect(OK, edge, "rollout", PREFIX, f"--forget={os.uname().nodename}:{second.folder}/app")
-    wait_until(lambda: self.hosts() == [("runs", 2)], "the folder is forgotten")
+    wait_until(lambda: self.hosts() == [("runs", 2)], what="the folder is forgotten")
 
   def test_once_at_an_edge_that_is_cut_off_warns(self):
     edge = self.start_edge("web1")

@@ -8,8 +8,10 @@ import pathlib
 import re
 import socket
 
-from fixture import (CORRUPT, OK, SECONDS_MAX, TIMEOUT, USAGE, Running, TestCase, harness, slipctl,
-                     wait_until)
+from tests import harness
+from tests.harness import wait_until
+from tests.slipctl.fixture import (CORRUPT, OK, SECONDS_MAX, TIMEOUT, USAGE, Running,
+                                   SlipctlTestCase, slipctl)
 
 FLAGS = ("--value-cache=0", "--admin-listen=127.0.0.1:0")
 REDIS = ("--redis-listen=127.0.0.1:0", "--redis-keys=*=local", "--redis-databases=0=p/")
@@ -17,7 +19,7 @@ ROTTEN = "about to rot"
 LISTINGS = (["scan", "p/"], ["scan", "p/", "--order=hash"], ["export", "--prefix=p/"])
 
 
-class IncompleteTest(TestCase):
+class IncompleteTest(SlipctlTestCase):
 
   def filled(self, name: str = "n1", flags: tuple = ()) -> harness.Daemon:
     node = self.daemon(name, flags=FLAGS + flags).start()
@@ -114,13 +116,14 @@ class IncompleteTest(TestCase):
     node = self.noticed()
     # Before that, a start meets the damage in the last segment, and a lone node asks its operator.
     second = pathlib.Path(node.directory, "0000000000000002.log")
-    wait_until(lambda: second.exists() and b"q/b" in second.read_bytes(), "the rest has moved on")
+    wait_until(lambda: second.exists() and b"q/b" in second.read_bytes(),
+               what="the rest has moved on")
     self.assertEqual(node.stop(), 0)
     self.expect(CORRUPT, node.start(), "count", "p/")
     self.assertEqual(node.stop(), 0)
     harness.damage(node, b"a" + bytes([ROTTEN.encode()[1] ^ 1]) + ROTTEN.encode()[2:])
     node.start()
-    wait_until(lambda: slipctl(node, "scan", "p/").code == OK, "the key is back")
+    wait_until(lambda: slipctl(node, "scan", "p/").code == OK, what="the key is back")
     self.assertIn(ROTTEN, self.expect(OK, node, "scan", "p/").text)
 
   def test_a_sync_blames_the_damage_and_an_apply_heals_it(self):

@@ -8,8 +8,10 @@ import signal
 
 import grpc
 
-from fixture import (ERROR, NOT_FOUND, OK, TIMEOUT, UNKNOWN, UNREACHABLE, USAGE, TestCase, Watch,
-                     answer, fake_node, harness, kv, slipctl, wait_until)
+from tests import harness
+from tests.harness import fake_node, wait_until
+from tests.slipctl.fixture import (ERROR, NOT_FOUND, OK, TIMEOUT, UNKNOWN, UNREACHABLE, USAGE,
+                                   SlipctlTestCase, Watch, answer, kv, slipctl)
 
 PAIR = b"a\t1\n"
 # In this order each finds something to do.
@@ -19,7 +21,7 @@ READS = (["get", "a"], ["scan"], ["scan", "--order=hash"], ["count"], ["export"]
 SOME_VERSION = f"{1:016x}-{2:016x}"
 
 
-class ClusterTest(TestCase):
+class ClusterTest(SlipctlTestCase):
 
   def setUp(self):
     super().setUp()
@@ -42,7 +44,7 @@ class ClusterTest(TestCase):
   def await_unreachable_first(self):
     """From then on no push waits for the first node."""
     wait_until(lambda: slipctl(self.nodes[1], "put", "a", "1", "--level=all").code == UNREACHABLE,
-               "a refusal")
+               what="a refusal")
     self.expect(OK, self.nodes[1], "delete", "a")
 
   def test_each_write_is_on_all_members_when_it_ends(self):
@@ -66,7 +68,7 @@ class ClusterTest(TestCase):
       self.nodes[2].signal(signal.SIGSTOP)
       result = slipctl(self.nodes[0], *command, "--level=all", stdin=PAIR)
       return result.code != UNREACHABLE and result
-    result = wait_until(attempt, "a write that is not refused")
+    result = wait_until(attempt, what="a write that is not refused")
     self.assertEqual(result.code, UNKNOWN, result)
     return result
 
@@ -95,7 +97,7 @@ class ClusterTest(TestCase):
     self.expect(NOT_FOUND, self.nodes[2], "get", "a")
 
 
-class NodeTest(TestCase):
+class NodeTest(SlipctlTestCase):
 
   def setUp(self):
     super().setUp()

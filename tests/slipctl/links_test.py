@@ -4,10 +4,11 @@
 import signal
 import subprocess
 
-from fixture import OK, SECONDS_MAX, Running, TestCase, Watch, harness
+from tests import harness
+from tests.slipctl.fixture import OK, SECONDS_MAX, Running, SlipctlTestCase, Watch
 
 
-class LongLinkTest(TestCase):
+class LongLinkTest(SlipctlTestCase):
 
   def test_connects_with_tls_at_a_round_trip_of_one_and_a_half_seconds(self):
     node = self.daemon(flags=(f"--tls-dir={self.certify('node', 'n1')}",)).start()
@@ -44,7 +45,7 @@ class LongLinkTest(TestCase):
     self.expect(OK, nodes[1], tls, "get", "key49999", "--level=quorum")
 
 
-class PausingReaderTest(TestCase):
+class PausingReaderTest(SlipctlTestCase):
 
   def test_a_listing_goes_on_after_its_node_has_given_it_up(self):
     node = self.daemon(listen=f"127.0.0.1:{harness.free_ports(1)[0]}").start()

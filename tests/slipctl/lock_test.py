@@ -11,9 +11,11 @@ import time
 
 import grpc
 
-from fixture import (CONFLICT, ERROR, LOCK_LOST, NOT_FOUND, OK, SECONDS_MAX, TIMEOUT, UNREACHABLE,
-                     USAGE, Running, TestCase, answer, fake_node, harness, is_running, kv,
-                     library, wait_until)
+from tests import harness
+from tests.harness import fake_node, wait_until
+from tests.slipctl.fixture import (CONFLICT, ERROR, LOCK_LOST, NOT_FOUND, OK, SECONDS_MAX, TIMEOUT,
+                                   UNREACHABLE, USAGE, Running, SlipctlTestCase, answer, is_running,
+                                   kv, library)
 
 # Runs for as long as the test does.
 IDLE = f"tail -f /dev/null --pid={os.getpid()}"
@@ -39,7 +41,7 @@ def children_of(pid: int) -> list:
 class Holder(Running):
   """A slipctl lock whose command is a shell with `script`."""
 
-  def __init__(self, test: TestCase, nodes, script: str, *flags, **options):
+  def __init__(self, test: SlipctlTestCase, nodes, script: str, *flags, **options):
     super().__init__(test, nodes, "lock", "job", *flags, "--", "sh", "-c", script, **options)
 
   def number(self) -> int:
@@ -50,7 +52,7 @@ class Holder(Running):
     return self.process.wait(SECONDS_MAX)
 
 
-class NodeTest(TestCase):
+class NodeTest(SlipctlTestCase):
 
   def setUp(self):
     super().setUp()
@@ -131,7 +133,7 @@ class NodeTest(TestCase):
     holder.until("SIGTERM")
     # Signals are passed on in their order, so all have arrived when the command ends.
     wait_until(lambda: "ShdPnd:\t0000000000000000" in pathlib.Path(f"/proc/{slipctl}/status")
-               .read_text("ascii"), "slipctl has taken the signal")
+               .read_text("ascii"), what="slipctl has taken the signal")
     os.kill(slipctl, signal.SIGUSR1)
     holder.until("SIGUSR1")
     os.kill(command, signal.SIGUSR2)
@@ -166,13 +168,13 @@ class NodeTest(TestCase):
         self, self.node, "lock", "job", *flags, "--", "bash", "-c",
         f"seq 1000 > >(read -r _ <{self.path('gate')}; exec wc -l); echo $$ >&2")
     command = int(holder.until("\n", "error").split()[0])
-    wait_until(lambda: not is_running(command), "the command ends")
+    wait_until(lambda: not is_running(command), what="the command ends")
     return holder
 
   def test_holds_the_lock_until_the_output_of_the_command_is_written(self):
     holder = self.filtered("--ttl=10s")
     first_expiry = self.expiry()
-    wait_until(lambda: self.expiry() > first_expiry + 3, "renewals after the command's end")
+    wait_until(lambda: self.expiry() > first_expiry + 3, what="renewals after the command's end")
     pathlib.Path(self.path("gate")).write_text("\n", encoding="ascii")
     self.assertEqual((holder.process.wait(SECONDS_MAX), holder.read()), (OK, "1000\n"))
     self.assert_released()
@@ -199,7 +201,7 @@ class NodeTest(TestCase):
     self.node.signal(signal.SIGSTOP)
     self.addCleanup(self.node.signal, signal.SIGCONT)
     woken.touch()
-    wait_until(lambda: not is_running(command), "the command ends")
+    wait_until(lambda: not is_running(command), what="the command ends")
     self.assertEqual(holder.end(), LOCK_LOST)
 
   def test_ends_what_the_command_leaves_before_it_releases(self):
@@ -231,9 +233,9 @@ class NodeTest(TestCase):
     silent.signal(signal.SIGSTOP)
     frozen = time.time()
     expiry = self.expiry()
-    wait_until(lambda: not is_running(children[0]), "the command of the stopped slipctl ends")
+    wait_until(lambda: not is_running(children[0]), what="the command of the stopped slipctl ends")
     self.assertLess(time.time(), expiry)
-    wait_until(lambda: not is_running(children[1]), "the command without a node ends")
+    wait_until(lambda: not is_running(children[1]), what="the command without a node ends")
     self.assertLess(time.time(), frozen + 10)
     holders[0].process.send_signal(signal.SIGCONT)
     for holder in holders:
@@ -244,7 +246,7 @@ class NodeTest(TestCase):
     holder = Holder(self, self.node, f"echo $$; exec {IDLE}", "--ttl=4s")
     child = holder.number()
     first_expiry = self.expiry()
-    wait_until(lambda: self.expiry() > first_expiry + 4, "a renewal after the first expiry")
+    wait_until(lambda: self.expiry() > first_expiry + 4, what="a renewal after the first expiry")
     self.assertTrue(is_running(child))
 
   def test_takes_all_processes_along_when_it_is_killed(self):
@@ -252,13 +254,13 @@ class NodeTest(TestCase):
       holder = Holder(self, self.node, f"{STUBBORN} wait", LONG, start_new_session=True)
       child = holder.number()
       kill(holder.process.pid, signal.SIGKILL)
-      wait_until(lambda: not is_running(child), "the command ends")
+      wait_until(lambda: not is_running(child), what="the command ends")
       self.expect(OK, self.node, "delete", "job", "--level=serial")
 
   def test_kills_the_command_if_its_supervisor_dies(self):
     holder = Holder(self, self.node, f"echo $PPID; {STUBBORN} wait", LONG)
     supervisor, child = map(int, wait_until(
-        lambda: holder.read().count("\n") == 2 and holder.read().split(), "both ids"))
+        lambda: holder.read().count("\n") == 2 and holder.read().split(), what="both ids"))
     os.kill(supervisor, signal.SIGKILL)
     self.assertEqual(holder.end(), ERROR)
     self.assertFalse(is_running(child))
@@ -293,7 +295,7 @@ class NodeTest(TestCase):
     self.assertEqual(self.expect(UNREACHABLE, fake, "lock", "job", "--", "echo", "ran").text, "")
 
 
-class ClusterTest(TestCase):
+class ClusterTest(SlipctlTestCase):
 
   def test_two_contenders_take_turns_while_the_leader_is_killed(self):
     nodes = self.await_votes(self.cluster())
@@ -313,7 +315,7 @@ class ClusterTest(TestCase):
       return self.expect(OK, nodes[1], "get", "job", "-o", "json").json["expires_at_ms"]
     leader.kill()
     killed_ms = time.time() * 1000
-    wait_until(lambda: expiry() > killed_ms + 15_000, "a renewal at the new leader")
+    wait_until(lambda: expiry() > killed_ms + 15_000, what="a renewal at the new leader")
     for holder in (first, second):
       holder.number()
       pathlib.Path(gate).write_text("\n", encoding="ascii")

@@ -7,13 +7,15 @@ import signal
 
 import grpc
 
-from fixture import (CORRUPT, ERROR, NOT_FOUND, OK, SECONDS_MAX, TIMEOUT, UNREACHABLE, USAGE,
-                     Running, TestCase, admin, answer, fake_node, harness, kv, slipctl, wait_until)
+from tests import harness
+from tests.harness import fake_node, wait_until
+from tests.slipctl.fixture import (CORRUPT, ERROR, NOT_FOUND, OK, SECONDS_MAX, TIMEOUT, UNREACHABLE,
+                                   USAGE, Running, SlipctlTestCase, admin, answer, kv, slipctl)
 
 FLAGS = ("--gossip-interval=100ms",)
 
 
-class ClusterTest(TestCase):
+class ClusterTest(SlipctlTestCase):
 
   def setUp(self):
     super().setUp()
@@ -29,7 +31,7 @@ class ClusterTest(TestCase):
             for member in members if member["role"] != "outside"}
 
   def await_roles(self, node, **roles):
-    wait_until(lambda: self.roles(node) == roles, f"{node.name} knows {roles}")
+    wait_until(lambda: self.roles(node) == roles, what=f"{node.name} knows {roles}")
 
   def start(self, name: str, *flags) -> harness.Daemon:
     return self.daemon(name, flags=(*FLAGS, *flags)).start()
@@ -59,7 +61,7 @@ class ClusterTest(TestCase):
     edge.kill()
     self.put(self.nodes[0], "b", "2", "--level=all")
     wait_until(lambda: "nothing to do\nto know:\n- edge" in slipctl(self.nodes[0], "status").text,
-               "status only remarks on it")
+               what="status only remarks on it")
 
   def test_a_node_joins_by_itself(self):
     new = self.start("n4", f"--join={self.nodes[1].endpoint}")
@@ -121,7 +123,7 @@ class ClusterTest(TestCase):
     self.expect(CORRUPT, self.nodes, "inspect", self.nodes[0].directory)
 
 
-class FakeTest(TestCase):
+class FakeTest(SlipctlTestCase):
   """Of what real nodes are too quick for, or do only now and then."""
 
   def remover(self, ready_count: int = 1, forced: bool = False) -> fake_node.FakeNode:
@@ -172,7 +174,7 @@ class FakeTest(TestCase):
   def test_says_so_after_an_interrupt_too(self):
     command = Running(self, self.remover(ready_count=0), "member", "remove", "n2", "--yes",
                       "--timeout=1h")
-    wait_until(lambda: self.changes, "the change")
+    wait_until(lambda: self.changes, what="the change")
     command.process.terminate()
     self.assertEqual(command.process.wait(SECONDS_MAX), -signal.SIGTERM)
     self.assertIn("interrupted; the change goes on", command.read("error"))

@@ -4,12 +4,14 @@
 import pathlib
 import subprocess
 
-from fixture import OK, SECONDS_MAX, Running, TestCase, Watch, harness, slipctl, wait_until
+from tests import harness
+from tests.harness import wait_until
+from tests.slipctl.fixture import OK, SECONDS_MAX, Running, SlipctlTestCase, Watch, slipctl
 
 NAME = "store.test"
 
 
-class OneNameTest(TestCase):
+class OneNameTest(SlipctlTestCase):
 
   def setUp(self):
     super().setUp()
@@ -27,7 +29,7 @@ class OneNameTest(TestCase):
           flags=(f"--tls-dir={directory}", "--gossip-interval=100ms")).start())
     for node in self.nodes:
       wait_until(lambda: slipctl(node, self.tls, "put", "up", "", "--level=all").code == OK
-                 and slipctl(node, self.tls, "wait", "--converged").code == OK, "all vote")
+                 and slipctl(node, self.tls, "wait", "--converged").code == OK, what="all vote")
     etc = pathlib.Path(self.path("etc"))
     etc.mkdir()
     (etc / "nsswitch.conf").write_text("hosts: files\n")
@@ -44,14 +46,15 @@ class OneNameTest(TestCase):
     holder.until("held")
     rest = self.nodes[1:]
     self.expect(OK, rest, self.tls, "member", "remove", "n1", "--yes")
-    wait_until(lambda: slipctl(self.nodes[0], self.tls, "put", "b", "").code != OK, "n1 refuses")
+    wait_until(lambda: slipctl(self.nodes[0], self.tls, "put", "b", "").code != OK,
+               what="n1 refuses")
 
     def expiry() -> int:
       return self.expect(OK, rest, self.tls, "get", "job", "-o", "json").json["expires_at_ms"]
     before = expiry()
     self.put(rest, self.tls, "a", "1")
     watch.until("put\ta\t1\n")
-    wait_until(lambda: expiry() > before, "a renewal at another node")
+    wait_until(lambda: expiry() > before, what="a renewal at another node")
     holder.process.stdin.close()
     self.assertEqual(holder.process.wait(SECONDS_MAX), OK, holder.read("error"))
 

@@ -6,14 +6,17 @@ import os
 import pathlib
 import shutil
 
-import fixture
 import grpc
-from fixture import CORRUPT, ERROR, NOT_FOUND, OK, USAGE, harness
+
+from tests import harness
+from tests.harness import fake_node
+from tests.slipctl import fixture
+from tests.slipctl.fixture import CORRUPT, ERROR, NOT_FOUND, OK, USAGE
 
 READS = (["export"], ["get", "k7"], ["scan"], ["count"])
 
 
-class ReadSnapshotTest(fixture.TestCase):
+class ReadSnapshotTest(fixture.SlipctlTestCase):
 
   def setUp(self):
     super().setUp()
@@ -33,8 +36,8 @@ class ReadSnapshotTest(fixture.TestCase):
   def test_prints_what_its_node_printed(self):
     self.put(self.node, "fleeting", "v", "--ttl=1s")
     snapshot = self.save()
-    fixture.wait_until(lambda: fixture.slipctl(self.node, "get", "fleeting").code == NOT_FOUND,
-                       "it has expired")
+    harness.wait_until(lambda: fixture.slipctl(self.node, "get", "fleeting").code == NOT_FOUND,
+                       what="it has expired")
     commands = [*READS, ["export", "--prefix=k1", "--format=csv"], ["count", "k1"],
                 ["scan", "--from=k10", "--to=k19", "--reverse", "-o", "json"],
                 ["scan", "k", "--limit=3", "--keys-only"], ["scan", "--order=hash", "-o", "raw"],
@@ -85,7 +88,7 @@ class ReadSnapshotTest(fixture.TestCase):
 
   def test_export_that_goes_on_at_a_node_that_is_behind_fails(self):
     def leave(request, context):
-      yield fixture.fake_node.refuse(grpc.StatusCode.UNAVAILABLE, "", "DRAINING")(request, context)
+      yield fake_node.refuse(grpc.StatusCode.UNAVAILABLE, "", "DRAINING")(request, context)
 
     def end(_request, _context):
       yield b""

@@ -4,7 +4,9 @@
 import os
 import subprocess
 
-from fixture import ERROR, OK, SECONDS_MAX, Running, TestCase, Watch, harness, slipctl, wait_until
+from tests import harness
+from tests.harness import wait_until
+from tests.slipctl.fixture import ERROR, OK, SECONDS_MAX, Running, SlipctlTestCase, Watch, slipctl
 
 # More than import reads at a time.
 LINE_COUNT = 20_000
@@ -14,7 +16,7 @@ def lines(prefix: str) -> bytes:
   return "".join(f"{prefix}{number}\t{'v' * 100}\n" for number in range(LINE_COUNT)).encode()
 
 
-class RenewalTest(TestCase):
+class RenewalTest(SlipctlTestCase):
 
   def setUp(self):
     super().setUp()
@@ -34,7 +36,7 @@ class RenewalTest(TestCase):
     self.expect(OK, self.node, "cert", "revoke", "old", f"--ca-dir={self.path('ca')}")
     os.replace(self.path("ca/revoked.crl"), self.path("node/revoked.crl"))
     wait_until(lambda: slipctl(self.node, "members", f"--tls-dir={self.old}").code != OK,
-               "the node refuses the old certificate")
+               what="the node refuses the old certificate")
 
   def renew(self):
     self.point("client", self.certify("client", "new"))
@@ -76,7 +78,7 @@ class RenewalTest(TestCase):
                   stdin=subprocess.PIPE)
     run.process.stdin.write(lines("a"))
     run.process.stdin.flush()
-    wait_until(lambda: slipctl(self.node, self.tls, "get", "a0").code == OK, "the first keys")
+    wait_until(lambda: slipctl(self.node, self.tls, "get", "a0").code == OK, what="the first keys")
     self.renew()
     run.process.communicate(lines("b"), SECONDS_MAX)
     self.assertEqual(run.process.returncode, OK, run.read("error"))
@@ -92,7 +94,7 @@ class RenewalTest(TestCase):
     run = Running(self, other, "wait", f"--token-file={token}", f"--timeout={SECONDS_MAX}s",
                   self.tls)
     wait_until(lambda: slipctl(other, self.tls, "status", "-o", "json").json["connection_count"]
-               > 1, "wait has connected")
+               > 1, what="wait has connected")
     other.stop()
     self.replace_authority()
     self.assertEqual(run.process.wait(2 * SECONDS_MAX), OK, run.read("error"))

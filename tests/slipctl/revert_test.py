@@ -13,16 +13,19 @@ import shutil
 import stat
 import threading
 
-import fixture
 import grpc
-from fixture import ERROR, NOT_FOUND, OK, UNKNOWN, UNREACHABLE, USAGE, admin, harness, kv
+
+from tests import harness
+from tests.harness import fake_node
+from tests.slipctl import fixture
+from tests.slipctl.fixture import ERROR, NOT_FOUND, OK, UNKNOWN, UNREACHABLE, USAGE, admin, kv
 
 
 def counts(report: dict) -> tuple:
   return report["put_back"], report["overwrite"], report["delete"]
 
 
-class RevertCase(fixture.TestCase):
+class RevertCase(fixture.SlipctlTestCase):
   flags = ()
 
   def setUp(self):
@@ -87,9 +90,9 @@ class ClusterTest(RevertCase):
       client.result()
 
   def assert_all_hold(self, pairs: dict):
-    fixture.wait_until(
+    harness.wait_until(
         lambda: fixture.slipctl(self.nodes[0], *self.flags, "wait", "--converged").code == OK,
-        "all agree")
+        what="all agree")
     for node in self.nodes:
       self.assertEqual(self.held(node), pairs, node.name)
 
@@ -110,7 +113,7 @@ class ClusterTest(RevertCase):
     self.assertEqual((counts(report), report["level"]), ((1499, 1, 1), "quorum"))
     self.assert_all_hold({**self.users, **orders})
     events = {"delete\tuser:new", *(f"put\t{key}\t{value}" for key, value in self.users.items())}
-    fixture.wait_until(lambda: events <= set(watch.read().splitlines()), "the watcher has all")
+    harness.wait_until(lambda: events <= set(watch.read().splitlines()), what="the watcher has all")
     self.assertEqual(counts(self.revert(away, self.snapshot, "--prefix=user:")), (0, 0, 0))
     self.undo(report)
     self.assert_all_hold({**mistake, **orders})
@@ -126,9 +129,9 @@ class ClusterTest(RevertCase):
     self.run_ok(first, "delete", "user:7", "--level=all")
     for node in others:
       self.assertEqual(node.stop(), 0)
-    fixture.wait_until(
+    harness.wait_until(
         lambda: self.run_ok(first, "status", "-o", "json").json["replication"]["quorum_problem"],
-        "it misses the others")
+        what="it misses the others")
     refused = self.expect(UNREACHABLE, first, *self.flags, "snapshot", "revert", self.snapshot,
                           "--yes")
     self.assertIn("--level one", refused.error)
@@ -172,8 +175,8 @@ class OneNodeTest(RevertCase):
           return context.abort(error.code(), error.details())
       return handle
 
-    of_kv, of_admin = fixture.fake_node.KV, fixture.fake_node.ADMIN
-    return self.fake(List=fixture.fake_node.forward(self.node.endpoint, of_kv + "List"),
+    of_kv, of_admin = fake_node.KV, fake_node.ADMIN
+    return self.fake(List=fake_node.forward(self.node.endpoint, of_kv + "List"),
                      **{name: answer(of_admin, name) for name in ("Status", "Members")},
                      **{name: answer(of_kv, name)
                         for name in ("Wait", "Count", "MultiGet", "Transact")})
@@ -258,8 +261,8 @@ class OneNodeTest(RevertCase):
     self.put(self.node, "lasting", "v")
     snapshot = self.save(self.node)
     saved = {key: expiry(key) for key in ("deleted", "touched")}
-    fixture.wait_until(lambda: fixture.slipctl(self.node, "get", "renewed").code == NOT_FOUND,
-                       "it has expired")
+    harness.wait_until(lambda: fixture.slipctl(self.node, "get", "renewed").code == NOT_FOUND,
+                       what="it has expired")
     self.put(self.node, "renewed", "v")
     self.run_ok(self.node, "delete", "deleted")
     for key in ("touched", "lasting"):

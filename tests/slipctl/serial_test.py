@@ -7,8 +7,10 @@ import time
 
 import grpc
 
-from fixture import (CONFLICT, ERROR, NOT_FOUND, OK, UNKNOWN, UNREACHABLE, USAGE, TestCase, answer,
-                     fake_node, harness, kv, slipctl)
+from tests import harness
+from tests.harness import fake_node
+from tests.slipctl.fixture import (CONFLICT, ERROR, NOT_FOUND, OK, UNKNOWN, UNREACHABLE, USAGE,
+                                   SlipctlTestCase, answer, kv, slipctl)
 
 SERIAL = "--level=serial"
 KEY = "it's a key"
@@ -18,7 +20,7 @@ WRITES = (("Transact", ["put", KEY, "1", "--if-absent"]), ("Put", ["put", KEY, "
           ("Delete", ["delete", KEY]))
 
 
-class ClusterTest(TestCase):
+class ClusterTest(SlipctlTestCase):
 
   def setUp(self):
     super().setUp()
@@ -47,7 +49,7 @@ class ClusterTest(TestCase):
       self.assertCountEqual([int(result.text) for result in race("incr", "n")], range(1, 10))
 
 
-class NodeTest(TestCase):
+class NodeTest(SlipctlTestCase):
 
   def setUp(self):
     super().setUp()

@@ -10,15 +10,17 @@ import socket
 import time
 import urllib.request
 
-from fixture import (CORRUPT, NOT_FOUND, OK, UNREACHABLE, USAGE, TestCase, admin, answer, harness,
-                     wait_until)
+from tests import harness
+from tests.harness import wait_until
+from tests.slipctl.fixture import (CORRUPT, NOT_FOUND, OK, UNREACHABLE, USAGE, SlipctlTestCase,
+                                   admin, answer)
 
 
 def now_ms() -> int:
   return time.time_ns() // 1_000_000
 
 
-class SnapshotTestCase(TestCase):
+class SnapshotTestCase(SlipctlTestCase):
 
   def save(self, nodes, *flags) -> str:
     return self.expect(OK, nodes, "snapshot", "save", self.path("backup"), "-o", "raw",
@@ -170,7 +172,7 @@ class ClusterTest(SnapshotTestCase):
     self.assertIn("slipctl snapshot revert", " ".join(said.text.split()))
     restored.start()
 
-    wait_until(lambda: "deleted 500 and replaced 1," in restored.log(), "a line in the log")
+    wait_until(lambda: "deleted 500 and replaced 1," in restored.log(), what="a line in the log")
     self.assertRegex(" ".join(self.expect(OK, restored, "status").text.split()),
                      "to do:.* deleted 500 and replaced 1 .* slipctl snapshot revert ")
     self.assertIsNone(missed.status()["restore"])

@@ -6,8 +6,10 @@ import pathlib
 import shutil
 import subprocess
 
-from fixture import CORRUPT, ERROR, OK, SECONDS_MAX, TIMEOUT, Relay, Running, harness, wait_until
-from folders import MANIFEST, PREFIX, TestCase, modes, read
+from tests import harness
+from tests.harness import wait_until
+from tests.slipctl.fixture import CORRUPT, ERROR, OK, SECONDS_MAX, TIMEOUT, Relay, Running
+from tests.slipctl.folders import MANIFEST, PREFIX, FolderTestCase, modes, read
 
 
 def with_mount_at(folder) -> tuple:
@@ -16,7 +18,7 @@ def with_mount_at(folder) -> tuple:
           'mount --types tmpfs none "$0" && exec "$@"', folder)
 
 
-class OnceTest(TestCase):
+class OnceTest(FolderTestCase):
 
   def test_carries_modes_and_stages_in_private(self):
     self.write({"run": "1", "key": "2", "tls/a": "3", "$(id) -\n*": "4"})
@@ -161,7 +163,7 @@ class OnceTest(TestCase):
     self.sync_once(code=ERROR)
 
 
-class RunningTest(TestCase):
+class RunningTest(FolderTestCase):
 
   def sync(self, *flags) -> Running:
     return Running(self, self.node, "sync", self.target, PREFIX, *flags)
@@ -199,7 +201,7 @@ class RunningTest(TestCase):
 
     for count, name in enumerate("ab", 1):
       change_mode(name)
-      wait_until(lambda: sync.read().count("restored") == count, f"{name} is restored")
+      wait_until(lambda: sync.read().count("restored") == count, what=f"{name} is restored")
       self.assertEqual(modes(self.target), modes(self.source))
     change_mode("b")
     sync.until("were changed again", "error")
@@ -274,7 +276,7 @@ class RunningTest(TestCase):
     self.assertEqual(read(self.target), {"a": "good"})
 
 
-class ClusterTest(TestCase):
+class ClusterTest(FolderTestCase):
 
   def start_node(self):
     self.nodes = self.await_votes(self.cluster())
@@ -294,7 +296,7 @@ class ClusterTest(TestCase):
     self.assertEqual(read(self.target), {"a": "2"})
 
 
-class EdgeTest(TestCase):
+class EdgeTest(FolderTestCase):
 
   def start_edge(self, hub_endpoint: str) -> harness.Daemon:
     """Returns an edge that has version 1."""

@@ -8,8 +8,10 @@ import shutil
 import signal
 import subprocess
 
-from fixture import ERROR, OK, SECONDS_MAX, Running, harness, wait_until
-from folders import MANIFEST, PREFIX, TestCase, modes, read
+from tests import harness
+from tests.harness import wait_until
+from tests.slipctl.fixture import ERROR, OK, SECONDS_MAX, Running
+from tests.slipctl.folders import MANIFEST, PREFIX, FolderTestCase, modes, read
 
 AS_ROOT = ("unshare", "--map-root-user", "--mount")
 
@@ -19,7 +21,7 @@ def entries(top: pathlib.Path) -> dict:
           for path in top.rglob("*")}
 
 
-class ModesTest(TestCase):
+class ModesTest(FolderTestCase):
 
   def commit(self, files: dict):
     self.write(files)
@@ -79,7 +81,7 @@ class ModesTest(TestCase):
     self.assertIn('stays in the version: "debug"', self.apply("--yes", "-o", "json").error)
 
 
-class LinksTest(TestCase):
+class LinksTest(FolderTestCase):
 
   def test_links_and_empty_folders_come_change_and_go(self):
     self.write({"available/a": "1", "available/b": "2"})
@@ -125,7 +127,7 @@ class LinksTest(TestCase):
     self.assertEqual([read(outside), read(self.target)], [{"a": "private"}, {"d/a": "3"}])
 
 
-class HostTest(TestCase):
+class HostTest(FolderTestCase):
 
   def sync_as_root(self, *flags, code: int = OK) -> str:
     run = Running(self, self.node, "sync", self.target, PREFIX, "--once", *flags, prefix=AS_ROOT)
@@ -210,7 +212,7 @@ class HostTest(TestCase):
                   prefix=("unshare", "--map-root-user", "--pid", "--kill-child"))
     run.until("orphan", "error")
     first, = children(run.process.pid)
-    wait_until(lambda: len(children(first)) == 1, "the orphan is gone")
+    wait_until(lambda: len(children(first)) == 1, what="the orphan is gone")
     os.kill(int(first), signal.SIGTERM)
     self.assertEqual(run.process.wait(SECONDS_MAX), 128 + signal.SIGTERM)
 

@@ -5,10 +5,11 @@ import os
 import pathlib
 import subprocess
 
-from fixture import OK, UNREACHABLE, USAGE, TestCase, harness
+from tests import harness
+from tests.slipctl.fixture import OK, UNREACHABLE, USAGE, SlipctlTestCase
 
 
-class UnixSocketTest(TestCase):
+class UnixSocketTest(SlipctlTestCase):
 
   def setUp(self):
     super().setUp()

@@ -3,10 +3,11 @@
 
 import signal
 
-from fixture import OK, TestCase, Watch, harness
+from tests import harness
+from tests.slipctl.fixture import OK, SlipctlTestCase, Watch
 
 
-class WatchClusterTest(TestCase):
+class WatchClusterTest(SlipctlTestCase):
 
   def setUp(self):
     super().setUp()

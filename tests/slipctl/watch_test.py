@@ -9,11 +9,13 @@ import re
 import shutil
 import signal
 
-from fixture import (ERROR, OK, SECONDS_MAX, UNREACHABLE, USAGE, TestCase, Watch, harness,
-                     is_running, kv, wait_until)
+from tests import harness
+from tests.harness import wait_until
+from tests.slipctl.fixture import (ERROR, OK, SECONDS_MAX, UNREACHABLE, USAGE, SlipctlTestCase,
+                                   Watch, is_running, kv)
 
 
-class NodeTest(TestCase):
+class NodeTest(SlipctlTestCase):
 
   def setUp(self):
     super().setUp()
@@ -66,7 +68,7 @@ class NodeTest(TestCase):
     self.put(self.node, "stays", "1")
     self.put(self.node, "goes", "1")
     first = Watch(self, self.node, "--present", self.flag)
-    wait_until(self.token.exists, "a token")
+    wait_until(self.token.exists, what="a token")
     first.process.terminate()
     self.assertEqual(first.process.wait(SECONDS_MAX), -signal.SIGTERM)
     self.expect(OK, self.node, "delete", "goes")
@@ -89,7 +91,7 @@ class NodeTest(TestCase):
     self.expect(OK, self.node, "import", str(path))
     watch.process.send_signal(signal.SIGCONT)
     watch.until("fell behind", "error")
-    wait_until(lambda: set(re.findall(r"put\t(\w+)\t", watch.until(""))) == keys, "every key")
+    wait_until(lambda: set(re.findall(r"put\t(\w+)\t", watch.until(""))) == keys, what="every key")
 
   def test_tells_a_delete_during_a_present_state_that_was_broken_off(self):
     # More than the connection holds while slipctl stands still at the first key.
@@ -172,7 +174,7 @@ class NodeTest(TestCase):
     running = Watch(self, self.node, "--present")
     ended = Watch(self, self.node, "--present", self.flag)
     running.until("stays")
-    wait_until(self.token.exists, "a token")
+    wait_until(self.token.exists, what="a token")
     ended.process.kill()
     self.restore(snapshot)
     for watch in (running, Watch(self, self.node, "--present", self.flag)):
@@ -187,7 +189,7 @@ class NodeTest(TestCase):
     def gets(line: str):
       watch = Watch(self, self.node, "--present", self.flag)
       watch.until(line)
-      wait_until(self.token.exists, "a token")
+      wait_until(self.token.exists, what="a token")
       watch.process.kill()
       watch.process.wait()
 
@@ -207,11 +209,11 @@ class NodeTest(TestCase):
     token = pathlib.Path(self.path("state/token"))
     token.parent.mkdir()
     watch = Watch(self, self.node, f"--token-file={token}")
-    wait_until(token.exists, "a token")
+    wait_until(token.exists, what="a token")
     before = token.read_text()
     token.unlink()
     watch.until("the token file was removed", "error")
-    wait_until(token.exists, "the token again")
+    wait_until(token.exists, what="the token again")
     self.assertEqual(token.read_text(), before)
     token.parent.rename(self.path("moved"))
     self.assertEqual(watch.process.wait(SECONDS_MAX), ERROR)
@@ -255,7 +257,7 @@ class NodeTest(TestCase):
   def test_takes_its_command_along_when_it_is_killed(self):
     watch, child = self.run_child("true")
     watch.process.kill()
-    wait_until(lambda: not is_running(child), "the command ends")
+    wait_until(lambda: not is_running(child), what="the command ends")
 
   def test_lends_its_terminal_to_a_command_that_asks(self):
     keyboard, terminal = pty.openpty()
@@ -269,7 +271,7 @@ class NodeTest(TestCase):
       watch.until(word)
 
 
-class ClusterTest(TestCase):
+class ClusterTest(SlipctlTestCase):
 
   def test_misses_nothing_on_its_way_to_the_next_node(self):
     nodes = self.await_votes(self.cluster())

@@ -24,12 +24,17 @@ def group_of(tags: set[str], tier: str) -> str:
 def sort_tests(xml: str, tier: str) -> Iterator[tuple[str, str]]:
   """Yields group and label of each test, but for those that a script runs.
 
-  With --all, a sample gives way to its whole test.
+  With --all, a sample gives way to its whole test. Exits if `//...` would run a test that is beyond
+  the default tier.
   """
   for rule in ElementTree.fromstring(xml).iter("rule"):
+    label = rule.attrib["name"]
     tags = {tag.attrib["value"] for tag in rule.findall("list[@name='tags']/string")}
-    if "manual" not in tags and not (tier == "all" and "sample" in tags):
-      yield group_of(tags, tier), rule.attrib["name"]
+    is_deep = bool(tags & LEFT_OUT["default"])
+    if is_deep and "manual" not in tags:
+      sys.exit(f"{label} is beyond the default tier: make it with a rule of bazel/slipstream.bzl")
+    if (is_deep or "manual" not in tags) and not (tier == "all" and "sample" in tags):
+      yield group_of(tags, tier), label
 
 
 if __name__ == "__main__":

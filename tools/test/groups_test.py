@@ -9,8 +9,8 @@ CASES = [
     ([], "other", "other", "other"),
     (["no_tsan", "integration"], "integration", "integration", "integration"),
     (["integration", "solo"], "solo", "solo", "solo"),
-    (["all_only", "deterministic"], "left_out", "deterministic", "deterministic"),
-    (["release_only", "integration"], "left_out", "left_out", "integration"),
+    (["all_only", "manual", "deterministic"], "left_out", "deterministic", "deterministic"),
+    (["release_only", "manual", "integration"], "left_out", "left_out", "integration"),
     # A test with daemons never takes its result from the cache.
     (["deterministic", "integration"], "integration", "integration", "integration"),
     (["sample"], "other", None, "other"),
@@ -33,6 +33,10 @@ class GroupsTest(unittest.TestCase):
         with self.subTest(tags=tags, tier=tier):
           self.assertEqual(list(groups.sort_tests(query(tags), tier)),
                            [(group, "//a:b")] if group else [])
+
+  def test_a_deep_test_that_a_wildcard_would_run_is_refused(self):
+    with self.assertRaisesRegex(SystemExit, "//a:b is beyond the default tier"):
+      list(groups.sort_tests(query(["all_only"]), "all"))
 
 
 if __name__ == "__main__":

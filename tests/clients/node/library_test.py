@@ -4,16 +4,13 @@
 import json
 import os
 import shutil
-import sys
 import tempfile
 from pathlib import Path
 
-import node_package
+from tests import harness
+from tests.harness import node_package
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "..", "integration"))
-import harness  # noqa: E402
-
 TYPED_PROGRAM = """
 import session from "express-session";
 import { Client, type Item } from "slipstream-kv";

@@ -15,17 +15,17 @@ import subprocess
 import sys
 from pathlib import Path
 
-HERE = Path(__file__).absolute().parent
-sys.path.insert(0, str(HERE.parent))
-import nodes  # noqa: E402
-from nodes import SECONDS_MAX, cluster, harness  # noqa: E402
+from tests import harness
+from tests.harness import cluster, network, nodes
+from tests.harness.nodes import SECONDS_MAX
 
+HERE = Path(__file__).absolute().parent
 # What gRPC logs itself, and what Python says of a fork beside threads, is not the library's.
 NOT_OURS = re.compile(r"^[IWE]\d{4} .*\n|^WARNING: All log messages .*\n|"
                       r"^.*is multi-threaded, use of fork.*\n.*\n", re.MULTILINE)
 
 
-class CasesTest(nodes.TestCase):
+class CasesTest(nodes.NetworkTestCase):
 
   def run_case(self, name: str):
     node = self.start_node()
@@ -51,7 +51,7 @@ if __name__ == "__main__":
   parser = argparse.ArgumentParser(add_help=False)
   parser.add_argument("--cases", required=True)
   parser.add_argument("--python", default=sys.executable)
-  nodes.network.become_router()
+  network.become_router()
   flags = cluster.take_flags(parser)
   source = (HERE / f"{flags.cases}_cases.py").read_text()
   for case in re.findall(r"^(?:async )?def (test_\w+)", source, re.MULTILINE):

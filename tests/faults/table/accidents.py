@@ -16,12 +16,12 @@ import time
 from pathlib import Path
 from typing import Callable, Iterator, List, Optional
 
-from machine import GRACE_SECONDS, Machine, wait_until_none
-from busy_front import busy_front
-from cluster import kv, kv_grpc, outcome_of
-from judge import Strike
-from sites import DAY, DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Needs, Site, Struck
-from workload import DATA, PRECIOUS, SCRAP, Workload, refusal_of
+from tests.faults.table.busy_front import busy_front
+from tests.faults.table.judge import Strike
+from tests.faults.table.machine import GRACE_SECONDS, Machine, wait_until_none
+from tests.faults.table.sites import DAY, DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Needs, Site, Struck
+from tests.faults.table.workload import DATA, PRECIOUS, SCRAP, Workload, refusal_of
+from tests.harness.cluster import kv, kv_grpc, outcome_of
 
 Accident = Callable[[Site, Workload], Iterator[Strike]]
 

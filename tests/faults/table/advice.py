@@ -6,12 +6,12 @@ from datetime import datetime
 from pathlib import Path
 from typing import List, Optional
 
-from machine import Machine, wait_until_none
-import edges
-from cluster import kv
-from sites import SECONDS_MAX, Site
-from till import SET_ASIDE
-from workload import PRECIOUS, Workload, refusal_of
+from tests.faults.table.machine import Machine, wait_until_none
+from tests.faults.table.sites import SECONDS_MAX, Site
+from tests.faults.table.till import SET_ASIDE
+from tests.faults.table.workload import PRECIOUS, Workload, refusal_of
+from tests.harness import edges
+from tests.harness.cluster import kv
 
 _NOTICE = "This notice ends by itself after a day."
 

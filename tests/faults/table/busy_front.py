@@ -8,7 +8,7 @@ from typing import Collection, Iterator
 
 import grpc
 
-from machine import Machine
+from tests.faults.table.machine import Machine
 
 
 class _Front(grpc.GenericRpcHandler):

@@ -10,13 +10,13 @@ from typing import Callable, Dict, Iterable, Iterator, List, Optional
 
 import grpc
 
-from machine import GROUP, GROUP_FLAG, Machine, harness
-import edges
-import ports
-from cluster import kv, kv_grpc, reason_of
-from load import REFUSED
-from promises import Promises
-from sites import SECONDS_MAX
+from tests import harness
+from tests.faults.load import REFUSED
+from tests.faults.table.machine import GROUP, GROUP_FLAG, Machine
+from tests.faults.table.promises import Promises
+from tests.faults.table.sites import SECONDS_MAX
+from tests.harness import edges, ports
+from tests.harness.cluster import kv, kv_grpc, reason_of
 
 SESSIONS = b"redis/0/session:"
 # How long a client waits at a machine that is frozen, or has let it wait.

@@ -8,9 +8,10 @@ import json
 import tempfile
 from typing import Dict, Sequence
 
-from machine import Machine, harness
-from sites import SECONDS_MAX, Site
-from workload import DATA, Workload
+from tests import harness
+from tests.faults.table.machine import Machine
+from tests.faults.table.sites import SECONDS_MAX, Site
+from tests.faults.table.workload import DATA, Workload
 
 # A call that takes longer is taken to wait at a node that cannot serve it.
 _CALL_SECONDS = 5

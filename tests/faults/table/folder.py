@@ -5,8 +5,9 @@ import shutil
 import subprocess
 from typing import List
 
-from machine import Machine, harness
-from sites import FOLDER, SECONDS_MAX, Site
+from tests import harness
+from tests.faults.table.machine import Machine
+from tests.faults.table.sites import FOLDER, SECONDS_MAX, Site
 
 _PREFIX = f"--prefix={FOLDER.decode()}"
 # It runs after each swap and before the next, so it misses no folder that was in place.

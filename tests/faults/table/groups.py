@@ -2,11 +2,11 @@
 
 from typing import Iterator, Set
 
-from accidents import Accident
-from judge import Strike
-from machine import Machine, wait_until_none
-from sites import SECONDS_MAX, Needs, Site
-from workload import Workload
+from tests.faults.table.accidents import Accident
+from tests.faults.table.judge import Strike
+from tests.faults.table.machine import Machine, wait_until_none
+from tests.faults.table.sites import SECONDS_MAX, Needs, Site
+from tests.faults.table.workload import Workload
 
 
 def _active_names(machine: Machine) -> Set[str]:

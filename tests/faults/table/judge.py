@@ -7,14 +7,14 @@ import re
 import time
 from typing import Callable, ContextManager, Dict, Iterator, List, NamedTuple, Optional, Sequence
 
-from machine import GRACE_SECONDS, SEGMENT_BYTES, Machine, wait_until_none
-from advice import Operator
-from client import SESSIONS, SILENT_SECONDS, Refusal
-from commands import Commands
-from promises import Phase, Promise
-from routines import Routine
-from sites import DAY, DOWNLOAD, FOLDER, HOUR, UPLOAD, Site
-from workload import DATA, HELD_LOCK, PRECIOUS, Workload
+from tests.faults.table.advice import Operator
+from tests.faults.table.client import SESSIONS, SILENT_SECONDS, Refusal
+from tests.faults.table.commands import Commands
+from tests.faults.table.machine import GRACE_SECONDS, SEGMENT_BYTES, Machine, wait_until_none
+from tests.faults.table.promises import Phase, Promise
+from tests.faults.table.routines import Routine
+from tests.faults.table.sites import DAY, DOWNLOAD, FOLDER, HOUR, UPLOAD, Site
+from tests.faults.table.workload import DATA, HELD_LOCK, PRECIOUS, Workload
 
 # An accident lasts so long at least.
 _GRACE_COUNT = 6

@@ -3,23 +3,21 @@
 import collections
 import contextlib
 import fcntl
+import functools
 import math
 import os
 import shutil
 import signal
 import struct
 import subprocess
-import sys
 import time
 from pathlib import Path
-from typing import Callable, Counter, Iterator, List, Optional, Sequence, Tuple
+from typing import Counter, Iterator, List, Optional, Sequence, Tuple
 
 import grpc
 
-_TESTS = Path(os.path.abspath(__file__)).parents[2]
-sys.path += [str(_TESTS / folder) for folder in ("faults", "mirrors", "redis")]
-import cluster  # noqa: E402
-from cluster import harness  # noqa: E402
+from tests import harness
+from tests.harness import cluster
 
 GRACE_SECONDS = 1
 SEGMENT_BYTES = 4280320  # The least that a node takes.
@@ -35,14 +33,8 @@ _FLAGS = (
     # So a value can be found in the files, and each read of it meets the disk.
     "--compression=none", "--value-cache=0")
 
-
-def wait_until_none(problem: Callable[[], object], seconds: float):
-  """As that of `cluster`, for looks that cost more: it takes them ever less often."""
-  begin = time.monotonic()
-  while found := problem():
-    waited = time.monotonic() - begin
-    assert waited < seconds, f"after {seconds} s: {found}"
-    time.sleep(min(0.1 + waited / 5, 1))
+# The polls of the table cost much, and many cells run at once.
+wait_until_none = functools.partial(harness.wait_until_none, backs_off=True)
 
 
 class Clock:

@@ -10,15 +10,15 @@ import threading
 import time
 from typing import Callable, Iterator
 
-from machine import Machine, wait_until_none
-from accidents import A_WHILE_SECONDS, SILENT, cause_of, needs
-from client import SILENT_SECONDS, Refusal
-from cluster import kv, outcome_of
-from commands import Commands
-from judge import Strike
-from races import CROWD
-from sites import HOUR, SECONDS_MAX, Site, Struck
-from workload import DATA, Workload, refusal_of
+from tests.faults.table.accidents import A_WHILE_SECONDS, SILENT, cause_of, needs
+from tests.faults.table.client import SILENT_SECONDS, Refusal
+from tests.faults.table.commands import Commands
+from tests.faults.table.judge import Strike
+from tests.faults.table.machine import Machine, wait_until_none
+from tests.faults.table.races import CROWD
+from tests.faults.table.sites import HOUR, SECONDS_MAX, Site, Struck
+from tests.faults.table.workload import DATA, Workload, refusal_of
+from tests.harness.cluster import kv, outcome_of
 
 # A node that has compared its clock with nobody for so long serves as a cut-off one does.
 _UNPROVEN_SECONDS = 2

@@ -5,7 +5,7 @@ import enum
 import math
 from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Set
 
-from machine import Clock
+from tests.faults.table.machine import Clock
 
 # Two programs that read one clock are never further apart.
 _SLACK_SECONDS = 0.1

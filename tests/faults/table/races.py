@@ -15,10 +15,10 @@ from typing import Dict, List, NamedTuple, Optional
 
 import grpc
 
-from machine import Machine, wait_until_none
-from client import Client, Protocol, Refusal
-from cluster import kv
-from sites import DAY, SECONDS_MAX, Site
+from tests.faults.table.client import Client, Protocol, Refusal
+from tests.faults.table.machine import Machine, wait_until_none
+from tests.faults.table.sites import DAY, SECONDS_MAX, Site
+from tests.harness.cluster import kv
 
 # A node may still make a write whose client has waited for under 750 ms.
 _GIVE_UP_SECONDS = 1.5

@@ -6,10 +6,10 @@ in words what has come of it. What follows the yield is done when the accident i
 
 from typing import Callable, Iterator, List
 
-from machine import wait_until_none
-from commands import AT_A_MAJORITY, Commands
-from sites import Site, Struck
-from workload import Workload
+from tests.faults.table.commands import AT_A_MAJORITY, Commands
+from tests.faults.table.machine import wait_until_none
+from tests.faults.table.sites import Site, Struck
+from tests.faults.table.workload import Workload
 
 Routine = Callable[[Site, Workload, float], Iterator[str]]
 

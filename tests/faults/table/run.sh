@@ -17,4 +17,4 @@ mkdir -p "$binaries/tests/faults"
 for library in tests/faults/{clock_offset,disk_trouble}; do
   "${CXX:-clang++}" -std=c++20 -O1 -shared -fPIC "$library.cc" -o "$binaries/$library.so"
 done
-SLIPSTREAM_BINARIES=$binaries PYTHONDONTWRITEBYTECODE=1 tests/faults/table/table_test.py "${@:3}"
+SLIPSTREAM_BINARIES=$binaries tests/python.sh tests/faults/table/table_test.py "${@:3}"

@@ -3,12 +3,12 @@
 import shutil
 from typing import Callable, Iterator
 
-from machine import wait_until_none
-from accidents import Accident, cause_of
-from judge import Strike
-from sites import SECONDS_MAX, TILL, Needs, Site
-from till import COUNTER, Till
-from workload import Workload
+from tests.faults.table.accidents import Accident, cause_of
+from tests.faults.table.judge import Strike
+from tests.faults.table.machine import wait_until_none
+from tests.faults.table.sites import SECONDS_MAX, TILL, Needs, Site
+from tests.faults.table.till import COUNTER, Till
+from tests.faults.table.workload import Workload
 
 TillAccident = Callable[[Site, Workload, Till], Strike]
 

@@ -6,11 +6,13 @@ import enum
 from pathlib import Path
 from typing import Dict, Iterator, List, NamedTuple, Optional, Tuple
 
-from machine import GROUP_FLAG, Clock, Machine, cluster, harness, wait_until_none
-from cluster import kv
-from name_server import NameServer
-from ports import RULES
-from relay import Relay
+from tests import harness
+from tests.faults.table.machine import GROUP_FLAG, Clock, Machine, wait_until_none
+from tests.faults.table.name_server import NameServer
+from tests.harness import cluster
+from tests.harness.cluster import kv
+from tests.harness.ports import RULES
+from tests.harness.relay import Relay
 
 DOWNLOAD, FOLDER, UPLOAD, TILL = b"price/", b"config/", b"sale/", b"till/"
 HOUR, DAY = 3600, 24 * 3600

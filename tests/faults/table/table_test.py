@@ -13,26 +13,29 @@ import unittest
 from pathlib import Path
 from typing import Dict, List, NamedTuple, Optional
 
-from machine import harness
-import network
-from accidents import (Accident, clock_ahead, clock_ahead_unnoticed, clock_behind,
-                       clock_beyond_the_certificates, death_beside_a_busy_node,
-                       disk_filled_by_another, disk_full_of_expiring_keys,
-                       disk_full_of_lasting_keys, disk_just_filled_by_another,
-                       disk_smaller_than_the_others, expired_certificate, flipped_bit,
-                       flipped_bit_at_start, frozen_process, keys_on_a_slow_disk,
-                       new_disk, old_copy, restored_snapshot, thin_link, thin_uplink,
-                       unreadable_sector, value_too_large_for_the_link)
-from groups import in_a_group
-from judge import Judge
-from outages import (boot_with_a_clock_ahead, boot_with_a_clock_behind, briefly_paused_machine,
-                     hanging_disk, partition, passing_read_errors, paused_machine,
-                     silent_name_server, suspended_machine, suspended_while_cut_off)
-from promises import NO_LOSS, Loss, Phase
-from routines import Routine, backup, export, replacement, restart, routines_for
-from shops import TILL_ACCIDENTS, at_a_till, till_gets_a_new_disk_offline, till_gets_an_old_copy
-from sites import SECONDS_MAX, UPLOAD, Needs, Site, Struck
-from workload import Workload
+from tests import harness
+from tests.faults.table.accidents import (Accident, clock_ahead, clock_ahead_unnoticed,
+                                          clock_behind, clock_beyond_the_certificates,
+                                          death_beside_a_busy_node, disk_filled_by_another,
+                                          disk_full_of_expiring_keys, disk_full_of_lasting_keys,
+                                          disk_just_filled_by_another, disk_smaller_than_the_others,
+                                          expired_certificate, flipped_bit, flipped_bit_at_start,
+                                          frozen_process, keys_on_a_slow_disk, new_disk, old_copy,
+                                          restored_snapshot, thin_link, thin_uplink,
+                                          unreadable_sector, value_too_large_for_the_link)
+from tests.faults.table.groups import in_a_group
+from tests.faults.table.judge import Judge
+from tests.faults.table.outages import (boot_with_a_clock_ahead, boot_with_a_clock_behind,
+                                        briefly_paused_machine, hanging_disk, partition,
+                                        passing_read_errors, paused_machine, silent_name_server,
+                                        suspended_machine, suspended_while_cut_off)
+from tests.faults.table.promises import NO_LOSS, Loss, Phase
+from tests.faults.table.routines import Routine, backup, export, replacement, restart, routines_for
+from tests.faults.table.shops import (TILL_ACCIDENTS, at_a_till, till_gets_a_new_disk_offline,
+                                      till_gets_an_old_copy)
+from tests.faults.table.sites import SECONDS_MAX, UPLOAD, Needs, Site, Struck
+from tests.faults.table.workload import Workload
+from tests.harness import network
 
 LONE, VOTER, LEADER, EDGE, ALL = Struck
 

@@ -8,10 +8,10 @@ from typing import Dict, Iterator, Optional, Set
 
 import grpc
 
-from machine import Machine, wait_until_none
-import edges
-from cluster import kv, reason_of
-from sites import SECONDS_MAX, TILL, Site
+from tests.faults.table.machine import Machine, wait_until_none
+from tests.faults.table.sites import SECONDS_MAX, TILL, Site
+from tests.harness import edges
+from tests.harness.cluster import kv, reason_of
 
 COUNTER = TILL + b"counter"
 SET_ASIDE = b"mirror:" + TILL + b",replaced:"

@@ -3,14 +3,15 @@
 import itertools
 from typing import Callable, Dict, List, Optional
 
-from machine import GRACE_SECONDS, Machine, cluster, wait_until_none
-from client import SESSIONS, Client, Refusal
-from cluster import kv, kv_grpc
-from folder import Folder
-from promises import Loss, Phase, Promises
-from races import Races
-from sites import DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Site
-from till import Till
+from tests.faults.table.client import SESSIONS, Client, Refusal
+from tests.faults.table.folder import Folder
+from tests.faults.table.machine import GRACE_SECONDS, Machine, wait_until_none
+from tests.faults.table.promises import Loss, Phase, Promises
+from tests.faults.table.races import Races
+from tests.faults.table.sites import DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Site
+from tests.faults.table.till import Till
+from tests.harness import cluster
+from tests.harness.cluster import kv, kv_grpc
 
 DATA = b"data/"  # Keys of the hub that no mirror copies.
 SCRAP = b"scrap/"  # Keys that only take room, and of which nothing is promised.

@@ -9,15 +9,12 @@ The archives never change, so neither may a line of these tables.
 
 import ssl
 import struct
-import sys
 import time
 from pathlib import Path
 from typing import NamedTuple, Optional, Union
 
-sys.path[:0] = [str(Path(__file__).absolute().parents[2] / name) for name in ("mirrors", "redis")]
-import edges  # noqa: E402
-import ports  # noqa: E402
-from edges import cluster, harness  # noqa: E402
+from tests import harness
+from tests.harness import cluster, edges, ports
 
 HOUR, DAY = 3600, 86400
 RECORDED = 1_767_225_600  # The beginning of 2026, in Unix seconds.

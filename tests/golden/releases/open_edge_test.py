@@ -8,12 +8,14 @@ import shutil
 import struct
 from pathlib import Path
 
-import hub_and_edge
-import since_0_5
-import small_cluster
-from hub_and_edge import (DOWNLOAD, EDGE_CONNECTED, EDGE_CUT_OFF, HUB_CONNECTED, HUB_CUT_OFF,
-                          REDIS_KEYS, UPLOAD, after, cluster, edges, harness, ports)
-from since_0_5 import FOLDER, KEPT, KEPT_CONNECTED, KEPT_CUT_OFF, SECOND_VERSION
+from tests import harness
+from tests.golden.releases import hub_and_edge, since_0_5, small_cluster
+from tests.golden.releases.hub_and_edge import (DOWNLOAD, EDGE_CONNECTED, EDGE_CUT_OFF,
+                                                HUB_CONNECTED, HUB_CUT_OFF, REDIS_KEYS, UPLOAD,
+                                                after)
+from tests.golden.releases.since_0_5 import (FOLDER, KEPT, KEPT_CONNECTED, KEPT_CUT_OFF,
+                                             SECOND_VERSION)
+from tests.harness import cluster, edges, ports
 
 # A recording takes less time than this.
 RECORDING_SECONDS_MAX = 600
@@ -40,7 +42,7 @@ def read(redis: ports.Client, name: str):
   return redis(command, name, *arguments)
 
 
-class OpenEdgeTest(cluster.TestCase):
+class OpenEdgeTest(cluster.GrpcTestCase):
   """What holds of every archive."""
 
   redis_keys = REDIS_KEYS
@@ -75,7 +77,7 @@ class OpenEdgeTest(cluster.TestCase):
     self.assert_has(self.edge, UPLOAD, EDGE_CONNECTED, EDGE_CUT_OFF)
     connection = http.client.HTTPConnection(self.edge.admin(), timeout=cluster.SECONDS_MAX)
     self.addCleanup(connection.close)
-    cluster.wait_until_none(lambda: {harness.ask(connection, "GET", "/readyz").status} - {200})
+    harness.wait_until_none(lambda: {harness.ask(connection, "GET", "/readyz").status} - {200})
 
   def test_the_hub_has_its_keys_and_knows_its_edge_without_the_edge(self):
     self.assert_has(self.hub.start(), DOWNLOAD, HUB_CONNECTED, HUB_CUT_OFF)

@@ -6,13 +6,14 @@ import json
 import shutil
 from pathlib import Path
 
-import small_cluster
-from small_cluster import VALUES, cluster
+from tests import harness
+from tests.golden.releases import small_cluster
+from tests.golden.releases.small_cluster import VALUES
+from tests.harness import cluster
+from tests.harness.cluster import kv
 
-harness, kv = cluster.harness, cluster.kv
 
-
-class OpenTest(cluster.TestCase):
+class OpenTest(cluster.GrpcTestCase):
 
   def setUp(self):
     super().setUp()

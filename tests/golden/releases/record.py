@@ -15,8 +15,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-import small_cluster
-from small_cluster import cluster
+from tests import harness
+from tests.golden.releases import small_cluster
+from tests.harness import cluster
 
 
 def live(nodes, writes: dict) -> str:
@@ -42,8 +43,8 @@ def fill(nodes, directory: Path):
   live(nodes, second)
   said = {"root": nodes[0].root(), "epoch": nodes[0].report().epoch.number, "token": token}
   (directory / "said.json").write_text(json.dumps(said), encoding="ascii")
-  saved = cluster.harness.slipctl("snapshot", "save", str(directory), "-o", "json",
-                                  endpoint=nodes[0].endpoint)
+  saved = harness.slipctl("snapshot", "save", str(directory), "-o", "json",
+                          endpoint=nodes[0].endpoint)
   Path(saved.json["path"]).rename(directory / "snapshot")
   nodes[2].kill()
   for node in nodes[:2]:

@@ -18,10 +18,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-import hub_and_edge
-import since_0_5
-import small_cluster
-from hub_and_edge import PREFIXES, Sites, cluster, harness
+from tests.golden.releases import hub_and_edge, since_0_5, small_cluster
+from tests.golden.releases.hub_and_edge import PREFIXES, Sites
+from tests.harness import cluster, programs
 
 
 def run(sites: Sites, *arguments: str, node: cluster.Node = None) -> str:
@@ -108,7 +107,7 @@ def fill(sites: Sites):
 
 def main(daemon: str, slipctl: str, archive: str):
   # The certificates and the users file are formats of the release too.
-  harness.SLIPCTL = slipctl
+  programs.SLIPCTL = slipctl
   with tempfile.TemporaryDirectory() as directory:
     sites = Sites(Path(directory), hub_and_edge.RECORDED, (since_0_5.KEPT,))
     sites.hub.program = sites.edge.program = (daemon,)

@@ -6,7 +6,7 @@ The archives never change, so neither may a line of these tables.
 import math
 from pathlib import Path
 
-from hub_and_edge import HOUR, LATE, SOON, RedisKey
+from tests.golden.releases.hub_and_edge import HOUR, LATE, SOON, RedisKey
 
 
 class SortedSet(list):

@@ -6,8 +6,7 @@ import sys
 from pathlib import Path
 from typing import List
 
-sys.path.insert(0, str(Path(__file__).absolute().parents[2] / "faults"))
-import cluster  # noqa: E402
+from tests.harness import cluster
 
 ENDPOINTS = ("127.0.0.1:7401", "127.0.0.1:7402", "127.0.0.1:7403")
 # The segments are as short as the daemons allow.

@@ -8,9 +8,9 @@ import re
 import unittest
 from pathlib import Path
 
-import harness
-from shipped import (PACKAGES, assert_needs_little, new_directory, run, unpacked_archive,
-                     unpacked_debs)
+from tests import harness
+from tests.integration.packages.shipped import (PACKAGES, assert_needs_little, new_directory, run,
+                                                unpacked_archive, unpacked_debs)
 
 ARM64 = PACKAGES / "arm64"
 # Debian's libraries for arm64, and a compiler for them.

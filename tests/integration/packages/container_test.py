@@ -7,10 +7,12 @@ from pathlib import Path
 
 import yaml
 
-import harness
-from containers import Container, Mount, image, new_volume, start_balancer
-from machines import WAIT_SECONDS_MAX, Network
-from shipped import PATH, VERSION, attempt, examples, new_directory, run, unpacked_archive
+from tests import harness
+from tests.integration.packages.containers import (Container, Mount, image, new_volume,
+                                                   start_balancer)
+from tests.integration.packages.machines import WAIT_SECONDS_MAX, Network
+from tests.integration.packages.shipped import (PATH, VERSION, attempt, examples, new_directory,
+                                                run, unpacked_archive)
 
 PATIENT = f"--timeout={WAIT_SECONDS_MAX}s"
 

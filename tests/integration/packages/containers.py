@@ -10,9 +10,9 @@ from typing import NamedTuple, Optional, Sequence
 
 import seccomp
 
-import harness
-import machines
-from shipped import PACKAGES, PATH, new_directory, run
+from tests import harness
+from tests.integration.packages import machines
+from tests.integration.packages.shipped import PACKAGES, PATH, new_directory, run
 
 
 class Image(NamedTuple):

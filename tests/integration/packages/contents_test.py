@@ -8,9 +8,10 @@ import tomllib
 import unittest
 from unittest import mock
 
-import harness
-from shipped import (PACKAGES, assert_needs_little, new_directory, run, unpacked_archive,
-                     unpacked_debs)
+from tests import harness
+from tests.harness import programs
+from tests.integration.packages.shipped import (PACKAGES, assert_needs_little, new_directory, run,
+                                                unpacked_archive, unpacked_debs)
 
 
 def local_links(folder):
@@ -103,7 +104,7 @@ class ArchiveTest(harness.TestCase):
       self.assertTrue((documents / name).is_file(), name)
 
   def start_node(self):
-    with mock.patch.object(harness, "SLIPSTREAMD", unpacked_archive() / "bin/slipstreamd"):
+    with mock.patch.object(programs, "SLIPSTREAMD", unpacked_archive() / "bin/slipstreamd"):
       return self.daemon().start()
 
   def test_has_reflection_although_no_code_refers_to_it(self):

@@ -4,8 +4,10 @@ import json
 import re
 import unittest
 
-import machines
-from shipped import PACKAGES, VERSION, debs_in, examples, new_directory, run
+from tests import harness
+from tests.integration.packages import machines
+from tests.integration.packages.shipped import (PACKAGES, VERSION, debs_in, examples, new_directory,
+                                                run)
 
 CONFIGURATION = "etc/slipstream/slipstreamd.toml"
 
@@ -99,7 +101,7 @@ class Story:
     self.assertRegex(metrics, r"(?m)^process_start_time_seconds \d{10}")
     self.assertRegex(self.network.get("https://n3:7480/", *known)[1], r"<title>[^<]*Slipstream")
     # Roots can agree a moment before a restarted node has heard that each peer reaches it.
-    machines.harness.wait_until(
+    harness.wait_until(
         lambda: self.network.get("https://n3:7480/readyz", *stranger)[0] == 200, 30, "n3 is ready")
     self.assertIn(self.network.get("https://n3:7480/metrics", *stranger)[0], (401, 403))
 

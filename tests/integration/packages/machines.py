@@ -10,8 +10,8 @@ import unittest
 from pathlib import Path
 from typing import Optional
 
-import harness
-from shipped import PACKAGES, PATH, attempt, new_directory, run
+from tests import harness
+from tests.integration.packages.shipped import PACKAGES, PATH, attempt, new_directory, run
 
 WAIT_SECONDS_MAX = 60
 APT_CACHE = "var/cache/apt/archives"

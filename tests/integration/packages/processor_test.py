@@ -3,8 +3,8 @@
 import platform
 import unittest
 
-import harness
-from shipped import run, unpacked_archive, unpacked_debs
+from tests import harness
+from tests.integration.packages.shipped import run, unpacked_archive, unpacked_debs
 
 # It has SSE3, and nothing later.
 EMULATOR = ("qemu-x86_64-static", "-cpu", "qemu64")

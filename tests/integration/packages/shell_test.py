@@ -7,7 +7,7 @@ import select
 import subprocess
 import unittest
 
-from shipped import PATH, new_directory, run, unpacked_debs
+from tests.integration.packages.shipped import PATH, new_directory, run, unpacked_debs
 
 
 class ManualTest(unittest.TestCase):

@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-import harness
+from tests import harness
 
 PACKAGES = Path(os.environ["PACKAGES"])
 ARCHIVE, = PACKAGES.glob("slipstream-*.tar.gz")

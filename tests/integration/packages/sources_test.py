@@ -4,8 +4,8 @@ import os
 import unittest
 from pathlib import Path
 
-from containers import build_image
-from shipped import VERSION, new_directory, run
+from tests.integration.packages.containers import build_image
+from tests.integration.packages.shipped import VERSION, new_directory, run
 
 
 class ImageFromSourcesTest(unittest.TestCase):

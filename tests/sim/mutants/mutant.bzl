@@ -1,7 +1,6 @@
 """Tests that a fault is found which is put into one source file of the product."""
 
-load("@rules_shell//shell:sh_test.bzl", "sh_test")
-load("//bazel:slipstream.bzl", "slipstream_cc_test")
+load("//bazel:slipstream.bzl", "slipstream_cc_test", "slipstream_sh_test")
 
 _TESTED_SEED_COUNT = 50  # As sim::kTestedSeedCount.
 
@@ -105,7 +104,7 @@ def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "shor
         deps = [":mutant_main"] + _INCLUDED + deps,
     )
     if first_seed > _TESTED_SEED_COUNT:
-        sh_test(
+        slipstream_sh_test(
             name = "without_" + name,
             size = "small",
             srcs = ["//tests/sim:sim_main"],

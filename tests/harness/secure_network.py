@@ -3,9 +3,8 @@
 import signal
 import tempfile
 
-import cluster
-import network
-from cluster import harness
+from tests import harness
+from tests.harness import cluster, network
 
 
 class SecureNetwork(network.Network):
@@ -25,7 +24,7 @@ class SecureNetwork(network.Network):
       done = harness.slipctl("cert", *command, f"--ca-dir={folder}/ca")
       assert done.code == 0, done
 
-  def start(self, test: cluster.TestCase, number: int, *flags: str,
+  def start(self, test: cluster.GrpcTestCase, number: int, *flags: str,
             peers: tuple = (), on_host: int = 0) -> cluster.SecureNode:
     """Starts a node that ends with `test`, and must not have crashed by then."""
     name, folder = f"n{number}", self.folder

@@ -6,13 +6,11 @@ import shutil
 import socket
 import ssl
 import subprocess
-import sys
 import tempfile
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                "faults"))
-import cluster  # noqa: E402
-from cluster import SECONDS_MAX, harness, wait_until_none  # noqa: E402
+from tests import harness
+from tests.harness import cluster, wait_until_none
+from tests.harness.cluster import SECONDS_MAX
 
 RULES = "--redis-keys=*serial:*=serial,*session:*=session,*=local"
 # Connections that are opened one after the other get different loops.
@@ -78,7 +76,7 @@ def is_listening(port: int) -> bool:
     return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
-class TestCase(cluster.TestCase):
+class RedisTestCase(cluster.GrpcTestCase):
   port_flags = (LOOPS,)
 
   def start(self, *flags: str, rules: str = RULES, name: str = "node", **options) -> cluster.Node:

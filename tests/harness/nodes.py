@@ -4,17 +4,12 @@ A test program that uses them ends with `nodes.main()`, which runs it in a netwo
 """
 
 import functools
-import os
 import signal
 import subprocess
-import sys
 from typing import List
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                "faults"))
-import cluster  # noqa: E402
-import network  # noqa: E402
-from cluster import harness  # noqa: E402
+from tests import harness
+from tests.harness import cluster, network
 
 SECONDS_MAX = cluster.SECONDS_MAX
 # The certificate of each node of a cluster has this name too.
@@ -30,7 +25,7 @@ def endpoints_of(nodes: List[cluster.Node]) -> List[str]:
   return [node.endpoint for node in nodes]
 
 
-class TestCase(harness.TestCase):
+class NetworkTestCase(harness.TestCase):
 
   # The certificate of a writer; None while the nodes speak no TLS.
   tls_dir = None

@@ -15,8 +15,8 @@ import threading
 from pathlib import Path
 from typing import Dict, List
 
-import harness
-import network
+from tests import harness
+from tests.harness import network
 
 SYSTEMCTL = Path(__file__).with_name("systemctl.sh").resolve()
 _NO_SUCH_NAME = b"\x81\x83"  # The flags of such an answer: RFC 1035, 4.1.1.

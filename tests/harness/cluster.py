@@ -1,19 +1,18 @@
-"""Daemons that the tests of this folder call by gRPC, and what all of these tests wait for."""
+"""Daemons that tests call by gRPC, and the states of a cluster that tests wait for."""
 
 import argparse
-import os
 import sys
 from pathlib import Path
 from typing import Callable, Dict, List, Optional
 
 import grpc
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                "integration"))
-import harness  # noqa: E402
+from tests import harness
+from tests.harness import wait_until_none
 
 kv, kv_grpc, admin, admin_grpc = harness.stubs("kv", "admin")
 
+# A test may raise it, for all calls and waits of this module.
 SECONDS_MAX = harness.CONVERGE_SECONDS_MAX
 FLAGS = ("--gossip-interval=200ms",)
 _ROLES = {admin.MEMBER_ROLE_VOTER: "voter", admin.MEMBER_ROLE_NON_VOTER: "non-voter",
@@ -34,24 +33,9 @@ def outcome_of(call: Callable, *arguments, **fields) -> str:
   return "OK"
 
 
-def wait_until_none(problem: Callable[[], object]):
-  """Waits until `problem` returns something false; else fails with what it returned last."""
-  last = None
-
-  def is_gone():
-    nonlocal last
-    last = problem()
-    return not last
-
-  try:
-    harness.wait_until(is_gone, SECONDS_MAX, "no problem")
-  except AssertionError as error:
-    raise AssertionError(f"{error}; last seen: {last}") from error
-
-
 def wait_for_outcome(expected: str, call: Callable, *arguments, **fields):
   """Repeats a call until its outcome is `expected`."""
-  wait_until_none(lambda: {outcome_of(call, *arguments, **fields)} - {expected})
+  wait_until_none(lambda: {outcome_of(call, *arguments, **fields)} - {expected}, SECONDS_MAX)
 
 
 class Node(harness.Daemon):
@@ -130,7 +114,8 @@ class SecureNode(Node):
 
 def wait_for_roles(nodes: List[Node], **roles: Optional[str]):
   """Waits until each of `nodes` knows the members to be `roles`, as Node.roles gives them."""
-  wait_until_none(lambda: {node.name: known for node in nodes if (known := node.roles()) != roles})
+  wait_until_none(lambda: {node.name: known for node in nodes if (known := node.roles()) != roles},
+                  SECONDS_MAX)
 
 
 def wait_for_votes(nodes: List[Node]):
@@ -143,14 +128,15 @@ def wait_for_votes(nodes: List[Node]):
     wait_for_outcome("OK", node.multi_get, [b"never written"], level=kv.LEVEL_ALL)
   # A released version has no epochs, and keeps the others from founding one.
   if all(node.report().HasField("epoch") for node in nodes):
-    wait_until_none(lambda: [node.name for node in nodes if not node.knows_all_voters_ready()])
+    wait_until_none(lambda: [node.name for node in nodes if not node.knows_all_voters_ready()],
+                    SECONDS_MAX)
 
 
 def wait_for_agreement(node: Node):
-  wait_until_none(lambda: None if (roots := node.roots()).converged else roots)
+  wait_until_none(lambda: None if (roots := node.roots()).converged else roots, SECONDS_MAX)
 
 
-class TestCase(harness.TestCase):
+class GrpcTestCase(harness.TestCase):
 
   def members(self, endpoints: List[str], flags: tuple = FLAGS) -> List[Node]:
     """Returns nodes that are each other's peers, and are not started yet."""

@@ -4,7 +4,7 @@ import fcntl
 import os
 from pathlib import Path
 
-from cluster import harness
+from tests import harness
 
 LIBRARY = Path(harness.SLIPSTREAMD).parents[1] / "tests/faults/disk_trouble.so"
 

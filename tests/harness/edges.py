@@ -1,14 +1,11 @@
 """What the tests of mirrors share. They judge by the keys that both sides list."""
 
 import hashlib
-import os
 import struct
-import sys
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))),
-                                "faults"))
-import cluster  # noqa: E402
-from cluster import SECONDS_MAX, harness, kv, wait_until_none  # noqa: E402
+from tests import harness
+from tests.harness import cluster, wait_until_none
+from tests.harness.cluster import SECONDS_MAX, kv
 
 
 def content(node, prefix: bytes) -> dict:
@@ -45,7 +42,7 @@ def wait_for_problem(edge, prefix: bytes, words: str):
   wait_until_none(lambda: None if words in (mirror := mirror_of(edge, prefix)).problem else mirror)
 
 
-class TestCase(cluster.TestCase):
+class MirrorTestCase(cluster.GrpcTestCase):
 
   def ctl(self, node, *arguments: str, code: int = 0) -> harness.Result:
     arguments += (f"--timeout={2 * SECONDS_MAX}s",)

@@ -8,7 +8,7 @@ import tempfile
 from pathlib import Path
 
 # Bazel runs a link to this file; node_modules is in the tree that the link leads to.
-_REPOSITORY = Path(__file__).resolve().parents[3]
+_REPOSITORY = Path(__file__).resolve().parents[2]
 _PACKAGES = _REPOSITORY / "clients/node/node_modules"
 
 NODE = shutil.which("node") or "node"

@@ -5,7 +5,9 @@ import struct
 import time
 from pathlib import Path
 
-from cluster import Node, harness, kv, outcome_of, wait_for_outcome, wait_until_none
+from tests import harness
+from tests.harness import wait_until_none
+from tests.harness.cluster import Node, kv, outcome_of, wait_for_outcome
 
 HOUR = 3600
 # With these flags, a node drops and collects within seconds.

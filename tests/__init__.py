@@ -1,0 +1,1 @@
+"""With this file, no installed package that is named `tests` can hide this one."""

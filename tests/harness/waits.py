@@ -1,0 +1,46 @@
+"""The one loop that polls. No test sleeps: each wait is for a condition, and has a deadline."""
+
+import select
+import time
+from typing import Callable, Union
+
+# Generous: the machine may be busy with other tests.
+WAIT_SECONDS_MAX = 60
+START_SECONDS_MAX = 60
+STOP_SECONDS_MAX = 60
+CONVERGE_SECONDS_MAX = 30
+VOTE_SECONDS_MAX = 60
+
+
+def wait_until(condition: Callable[[], object], seconds: float = WAIT_SECONDS_MAX,
+               what: Union[str, Callable[[], str]] = "the condition", backs_off: bool = False):
+  """Polls `condition` until it returns something true, and returns that.
+
+  `what` is the message of a failure, or returns it. With `backs_off`, which is for costly polls,
+  the pauses grow to a second.
+  """
+  first = time.monotonic()
+  while True:
+    begin = time.monotonic()
+    result = condition()
+    if result:
+      return result
+    end = time.monotonic()
+    if end >= first + seconds:
+      raise AssertionError(f"not within {seconds} s: {what() if callable(what) else what}")
+    # Gives the processor away between two polls, and for longer if a poll starts a program.
+    pause = min(0.1 + (end - first) / 5, 1) if backs_off else min(max(end - begin, 0.01), 0.1)
+    select.select([], [], [], pause)
+
+
+def wait_until_none(problem: Callable[[], object], seconds: float = CONVERGE_SECONDS_MAX,
+                    backs_off: bool = False):
+  """Waits until `problem` returns something false; else fails with what it returned last."""
+  last = None
+
+  def is_gone():
+    nonlocal last
+    last = problem()
+    return not last
+
+  wait_until(is_gone, seconds, what=lambda: f"no problem; last seen: {last}", backs_off=backs_off)
