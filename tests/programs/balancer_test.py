@@ -6,6 +6,7 @@ The nodes are far apart, so a client that changes to the other one too early mis
 
 import contextlib
 import os
+import socket
 import ssl
 import subprocess
 import threading
@@ -21,6 +22,7 @@ CONFIGURATION = (ROOT / "examples/redis/haproxy.cfg").read_text()
 RELEASED_CONFIGURATION = (ROOT / "tests/programs/testdata/haproxy_0.5.0.cfg").read_text()
 DELAY_SECONDS = 0.03
 PAUSE_SECONDS = 2
+TCP_REPAIR = 19
 # The example's ports are free, as this program has a network of its own.
 BALANCERS = ("127.0.0.1", "127.0.0.2")
 
@@ -146,6 +148,22 @@ class BalancerTest(nodes.NetworkTestCase):
                          nodes.SECONDS_MAX, "the first node is a standby")
       with self.connecting_anew():
         self.assertEqual(second.stop(), 0)
+
+  def test_a_client_that_has_vanished_gives_its_place_back(self):
+    self.start_balancers(CONFIGURATION.replace("CONNECTIONS_MAX-400", "CONNECTIONS_MAX-1"))
+
+    def connect() -> ports.Client:
+      with contextlib.suppress(OSError, EOFError):
+        client = ports.Client(f"{BALANCERS[0]}:6379", self.tls)
+        if client("PING") == "+PONG":
+          return client
+
+    gone = harness.wait_until(connect, what="the balancer leads to a node")
+    # In this mode a socket ends without a word, as when its host loses power.
+    gone.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_QUICKACK, 1)
+    gone.socket.setsockopt(socket.IPPROTO_TCP, TCP_REPAIR, 1)
+    gone.close()
+    harness.wait_until(connect, what="the only place is free again").close()
 
   def test_one_node_serves_if_none_is_ready(self):
     self.assertEqual(self.nodes[0].stop(), 0)

@@ -1,12 +1,16 @@
 #!/usr/bin/python3
 """What slipctl rollout and apply --rollout know of the hosts."""
 
+import json
 import os
 import pathlib
 import signal
+import time
+
+import grpc
 
 from tests import harness
-from tests.harness import wait_until
+from tests.harness import cluster, wait_until
 from tests.slipctl.fixture import CONFLICT, ERROR, NOT_FOUND, OK, SECONDS_MAX, Running
 from tests.slipctl.folders import PREFIX, FolderTestCase, read
 
@@ -57,6 +61,18 @@ class MemberTest(HostsTestCase):
                   self.expect(ERROR, self.node, "rollout", PREFIX, "--wait").text)
     gate.touch()
     wait_until(lambda: self.hosts() == [("runs", 1)], what="the command has passed")
+
+  def test_the_report_of_a_clone_lasts_as_long_as_any(self):
+    self.publish({"a": "1"})
+    with grpc.insecure_channel(self.node.endpoint, [("grpc.enable_http_proxy", 0)]) as channel:
+      for run, is_first in ((1, True), (2, True), (1, False)):
+        cluster.admin_grpc.AdminServiceStub(channel).ReportFolder(cluster.admin.ReportFolderRequest(
+            report={"prefix": b"c/", "host": "web", "directory": "/etc/app", "run": run,
+                    "is_first": is_first}), timeout=SECONDS_MAX)
+    lines = self.expect(OK, self.node, "export", "--prefix=folder-host:").text.splitlines()
+    hours = [round((json.loads(line)["expires_at_ms"] / 1000 - time.time()) / 3600)
+             for line in lines]
+    self.assertEqual(hours, [24, 24])
 
   def test_a_later_version_ends_the_wait(self):
     self.publish({"a": "1"})
