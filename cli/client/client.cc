@@ -80,7 +80,8 @@ class Client::Connection : public NodeCursor {
       absl::StatusOr<Response> response =
           Call(method, (this->*stub)(), Adapt(request), {endpoint(), timeout, effect});
       if (IsForLackOfSerial(response.status())) {
-        response = IfEarlier(absl::UnimplementedError(""), endpoint(), "knows no level serial");
+        response = IfEarlier(MarkAsOfCall(absl::UnimplementedError("")), endpoint(),
+                             "knows no level serial");
       }
       // A caller with a deadline of its own has no time for a second silence.
       if (IsSilence(response.status()) && (is_retrying || timeout < call_timeout()))
@@ -448,7 +449,7 @@ absl::Status Client::Watch(const v1::WatchRequest& request,
       connection_->call_timeout() + kWatchSilence, [&](const v1::WatchResponse& response) {
         if (request.expiry() && !response.expiry()) {
           lack = "cannot tell of expiry";
-          return absl::UnimplementedError(lack);
+          return MarkAsOfCall(absl::UnimplementedError(lack));
         }
         goes_on = take(response);
         return goes_on ? absl::OkStatus() : absl::CancelledError();

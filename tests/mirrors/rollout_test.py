@@ -105,7 +105,8 @@ class WebHost:
     self._start_sync()
 
   def start_nginx(self):
-    harness.wait_until((self.home / "nginx").exists, SECONDS_MAX, "the first version")
+    # During the first check, the target is an empty folder.
+    harness.wait_until((self.home / "nginx/nginx.conf").exists, SECONDS_MAX, "the first version")
     self._spawn(*NGINX.split(), "-g", "daemon off;", "-c", str(self.home / "nginx/nginx.conf"))
 
   def serves(self, version: int) -> bool:
