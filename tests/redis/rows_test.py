@@ -52,10 +52,10 @@ class RowsTest(ports.RedisTestCase):
       self.assertEqual(self.redis("eval", SCRIPT, 1, "lua", *arguments), expected, seed)
 
   def test_a_pipeline_writes_its_list_only_a_few_times(self):
-    before = self.node.report().log_bytes
+    before = self.node.report().appended_lsn
     replies = self.redis.pipeline(*(("rpush", "list", f"{number:032}") for number in range(10_000)))
     self.assertEqual(replies, list(range(1, 10_001)))
-    self.assertLess(self.node.report().log_bytes - before, 100 * 10_000 * 32)
+    self.assertLess(self.node.report().appended_lsn - before, 100)
 
   def test_only_the_commands_beyond_the_limit_fail(self):
     self.redis("rpush", "list", "x" * ((1 << 20) - 5000))
