@@ -12,16 +12,28 @@
 #include "node/service/current_keys.h"
 #include "node/service/key_calls.h"
 #include "node/service/level_read.h"
+#include "node/store/scope.h"
 #include "storage/io/nonblocking.h"
 
 namespace slipstream::node {
 namespace {
 
 constexpr absl::Duration kBriefWait = absl::Milliseconds(500);
+constexpr absl::Duration kChangeWait = absl::Seconds(2);
 constexpr absl::Duration kRecentWriteAgeMax = absl::Seconds(1);
 
 absl::Duration BriefWait(const Service& service) {
   return gossip::TimeoutOver(service.replica->round_trip_max(), kBriefWait);
+}
+
+absl::Duration ChangeWait(const Service& service) {
+  return gossip::TimeoutOver(service.replica->round_trip_max(), kChangeWait);
+}
+
+// While the members enter a new epoch none of them votes, but that is no partition.
+bool IsMajorityComing(const Service& service) {
+  return !service.replica->CheckLevel(gossip::Level::kQuorum).ok() &&
+         service.replica->view()->is_changing;
 }
 
 // Returns `level` if it can be had, or else the next lower one that can.
@@ -119,22 +131,45 @@ class UpdateRun : public std::enable_shared_from_this<UpdateRun> {
       if (context.questions[key].asked < unasked_level_) unasked_keys_.insert(std::move(key));
     }
     for (const std::string& key : unasked_keys_) context.questions[key].asked = unasked_level_;
+    asks_until_ =
+        std::min(service_.host->Now() + ChangeWait(service_), request_.deadline - kBriefWait);
     AskOn();
   }
 
-  // Such a read brings this node's copy up to date. If it fails, the copy is the best there is.
+  // Such a read brings this node's copy up to date. Without a majority, the copy is the best there
+  // is.
   void AskOn() {
+    const absl::Duration left = asks_until_ - service_.host->Now();
+    if (left > absl::ZeroDuration() && IsMajorityComing(service_)) {
+      auto go_on = [self = shared_from_this()](const absl::Status&, auto) { self->AskOnReader(); };
+      return service_.Await({.level = gossip::Level::kQuorum, .timeout = left, .done = go_on});
+    }
     const gossip::Level level = LevelAtHand(service_, unasked_level_);
     if (level == gossip::Level::kOne) return Schedule();
     std::vector<std::string> keys;
     while (!unasked_keys_.empty() && keys.size() < kFetchKeyIdsMax)
       keys.push_back(std::move(unasked_keys_.extract(unasked_keys_.begin()).value()));
-    auto take = [this, self = shared_from_this(), keys, level](const QuorumRead::Outcome& outcome) {
-      if (!outcome.ok()) return Schedule();
-      for (const std::string& key : keys) request_.context->questions[key].answered = level;
-      unasked_keys_.empty() ? Schedule() : service_.host->RunOnReader(Step(&UpdateRun::AskOn));
+    auto take = [self = shared_from_this(), keys, level](const QuorumRead::Outcome& outcome) {
+      self->TakeAnswer(keys, level, outcome.status());
     };
     ReadOnce(service_, std::move(keys), level, BriefWait(service_), std::move(take));
+  }
+
+  void AskOnReader() { service_.host->RunOnReader(Step(&UpdateRun::AskOn)); }
+
+  void TakeAnswer(const std::vector<std::string>& keys, gossip::Level level,
+                  const absl::Status& status) {
+    if (status.ok()) {
+      for (const std::string& key : keys) request_.context->questions[key].answered = level;
+      return unasked_keys_.empty() ? Schedule() : AskOnReader();
+    }
+    if (service_.host->Now() >= asks_until_) return Schedule();
+    if (!IsScopeChange(status) && !IsMajorityComing(service_)) {
+      if (level == gossip::Level::kQuorum) return Schedule();
+      unasked_level_ = gossip::Level::kQuorum;
+    }
+    unasked_keys_.insert(keys.begin(), keys.end());
+    AskOnReader();
   }
 
   void AttemptSerially() {
@@ -166,6 +201,7 @@ class UpdateRun : public std::enable_shared_from_this<UpdateRun> {
   Done<UpdateResult> done_;
   std::set<std::string> unasked_keys_;
   gossip::Level unasked_level_ = gossip::Level::kOne;
+  absl::Time asks_until_;  // No failed question is repeated later.
   absl::optional<storage::ReadResult> serial_read_;
 };
 
@@ -194,10 +230,12 @@ void ServeUpdate(Consistency& consistency, UpdateRequest request, Done<UpdateRes
 void AwaitSpread(const Consistency& consistency, storage::Lsn lsn, Spread spread,
                  absl::AnyInvocable<void()> then) {
   const Service& service = consistency.service();
-  gossip::Wait wait{.token = {consistency.last_written()},
-                    .level = LevelAtHand(service, gossip::Level::kQuorum),
-                    .timeout = BriefWait(service),
-                    .needs_all_present = spread == Spread::kAllReachable};
+  const bool is_coming = IsMajorityComing(service);
+  gossip::Wait wait{
+      .token = {consistency.last_written()},
+      .level = is_coming ? gossip::Level::kQuorum : LevelAtHand(service, gossip::Level::kQuorum),
+      .timeout = is_coming ? ChangeWait(service) : BriefWait(service),
+      .needs_all_present = spread == Spread::kAllReachable};
   if (wait.level == gossip::Level::kOne && !wait.needs_all_present) return then();
   wait.done = [then = std::move(then)](const absl::Status&, auto) mutable { then(); };
   service.host->RunWhenDurable(

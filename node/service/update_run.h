@@ -50,7 +50,8 @@ absl::optional<absl::StatusOr<UpdateResult>> TryUpdateAtOnce(
 void ServeUpdate(Consistency& consistency, UpdateRequest request, Done<UpdateResult> done);
 
 // Runs `then`, which must be short, when the writes of `consistency` up to `lsn` have spread so
-// far, or after half a second and some round trips. They stand in either case.
+// far, or after half a second and some round trips; two seconds during a change of epoch. They
+// stand in either case.
 void AwaitSpread(const Consistency& consistency, storage::Lsn lsn, Spread spread,
                  absl::AnyInvocable<void()> then);
 

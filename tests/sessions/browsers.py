@@ -22,7 +22,6 @@ from tests.sessions.web import Address, Page
 
 # So many browsers act at a time, each with up to three requests.
 ACTIVE_COUNT = 12
-LOGOUT_CHANCE = 0.25
 # A counter adds from so many tabs at once, each time that the browsers have acted so often.
 TAB_COUNT, ACTIONS_PER_ADDITION = 2, 10
 # A user who sees an error waits so long. Otherwise the machine's speed would decide how many
@@ -57,7 +56,7 @@ class Browser:
       self._log_in()
     elif not self._is_cart_shown:
       self._is_cart_shown = self._sees_cart()
-    elif self._random.random() < LOGOUT_CHANCE:
+    elif self._random.random() < self._crowd.logout_chance:
       self._log_out()
     else:
       self._save()
@@ -152,6 +151,7 @@ class Crowd:
     # If this is off, a save comes beside a logout only at a site that cannot hear of it.
     self.saves_beside_logout = True
     self.is_link_down = False
+    self.logout_chance = 0.25
     self.phase = ""
     self.counts = collections.Counter()
     self.faults = collections.defaultdict(list)

@@ -130,6 +130,8 @@ class TwoSites:
         self.crowd.await_actions(BROWSER_COUNT // 4)
         self.restart(node)
 
+    # No member votes while they enter a new epoch. Only a login in that moment would notice.
+    usual_chance, self.crowd.logout_chance = self.crowd.logout_chance, 0.9
     with self.browsing_while("a disk is replaced"):
       self.stop(a1)
       shutil.rmtree(a1.directory)
@@ -146,6 +148,7 @@ class TwoSites:
         self.assertEqual(b1.stop(), 0)
       self.nodes[self.nodes.index(b1)] = b3
 
+    self.crowd.logout_chance = usual_chance
     self.crowd.is_split = True
     with self.browsing_while("the sites are cut apart and healed"):
       self.network.drop_packets(self.link)
