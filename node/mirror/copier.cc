@@ -208,7 +208,10 @@ void Copier::Plan(absl::Time now) {
     }
     if (!entry.copy_write.has_value() && HasExpiredUnsent(key.at_edge, terms))
       ++work_->tally.expired;
-    Prepare(PlanKey(key, terms), index, now);
+    const Deed deed = PlanKey(key, terms);
+    work_->raises_mark |=
+        way_ == Way::kUp && deed == Deed::kNothing && key.at_edge.hlc > state_.copied;
+    Prepare(deed, index, now);
   }
   // A value that loses a conflict must be safe at the hub before the edge gives it up.
   if (way_ == Way::kMerge) return WriteHub([this] { WriteEdge([this] { Conclude(); }); });
@@ -379,7 +382,8 @@ void Copier::WriteEdge(Executor::Task then) {
 }
 
 void Copier::WriteHub(Executor::Task then) {
-  if (work_->at_hub.writes.empty()) return then();
+  // The copied mark will cover such a write, so no copy of the disk that lacks it may upload.
+  if (work_->at_hub.writes.empty()) return work_->raises_mark ? fence_.Advance(then) : then();
   const auto take = [this,
                      then = std::move(then)](const absl::StatusOr<MirrorSide::Written>& written) {
     if (absl::IsInvalidArgument(written.status())) return Isolate(written.status());

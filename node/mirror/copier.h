@@ -71,10 +71,11 @@ class Copier {
     MirrorSide::Batch copies = {};
     MirrorSide::Batch at_edge = {};
     MirrorSide::Batch at_hub = {};
-    bool is_sent = false;    // The hub may have `at_hub`.
-    bool has_room = false;   // A key that waited for room is among its puts.
-    size_t bytes = 0;        // Of its keys and values.
-    int64_t hub_growth = 0;  // In bytes, about.
+    bool is_sent = false;      // The hub may have `at_hub`.
+    bool has_room = false;     // A key that waited for room is among its puts.
+    bool raises_mark = false;  // It has a write above the copied mark that the hub does not need.
+    size_t bytes = 0;          // Of its keys and values.
+    int64_t hub_growth = 0;    // In bytes, about.
     Tally tally = {};
   };
 
