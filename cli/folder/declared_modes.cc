@@ -125,7 +125,7 @@ absl::Status Declare(Source& source) {
   for (const ModeLine& line : lines) {
     if (!line.is_used)
       source.notes.push_back(
-          absl::StrCat("line ", line.number, " of ", kModesPath, " names no path"));
+          absl::StrCat("line ", line.number, " of ", kModesPath, " matches nothing yet"));
   }
   return RefuseFaults(
       absl::StrCat("nothing was changed, as paths are private here, and would not be on the hosts; "

@@ -87,7 +87,7 @@ absl::StatusOr<std::vector<Stop>> FindStops(const ResumeWish& wish,
     }
   }
   if (!is_known) return absl::NotFoundError("the hub knows no edge " + Quote(wish.edge));
-  if (stops.empty()) return absl::FailedPreconditionError("no such mirror is stopped");
+  if (stops.empty()) return absl::FailedPreconditionError("no edge has reported such a stop yet");
   return stops;
 }
 

@@ -18,7 +18,10 @@ namespace {
 
 constexpr absl::string_view kRefusedCertificate = "it refused the certificate of ";
 
-absl::string_view HintFor(absl::string_view cause) {
+absl::string_view HintFor(const FailedEndpoint& failed) {
+  const absl::string_view cause = failed.cause;
+  const bool is_socket = absl::StartsWith(failed.endpoint, "unix:");
+  if (is_socket && cause == "Permission denied") return "join the socket's group, or be root";
   if (cause == kNeedsTls) return "say where it is: --tls-dir or SLIPCTL_TLS_DIR";
   if (cause == node::kCauseNoTls) return "leave out --tls-dir, and SLIPCTL_TLS_DIR";
   if (absl::StartsWith(cause, kRefusedCertificate)) return "the node's log tells why";
@@ -32,8 +35,8 @@ absl::string_view HintFor(absl::string_view cause) {
   if (absl::StrContains(cause, "certificate")) {
     return "slipctl cert show tells whose certificates are in a directory, and until when";
   }
-  if (cause == node::kCauseRefused)
-    return "is slipstreamd running there? Start one here with: slipstreamd";
+  if (cause == node::kCauseRefused || (is_socket && cause == "No such file or directory"))
+    return "is slipstreamd running there? See systemctl status slipstream, or run slipstreamd";
   if (cause == node::kCauseUnknownName)
     return "check the spelling in --endpoint or SLIPCTL_ENDPOINT";
   if (cause == kClosedAtOnce) {
@@ -87,7 +90,7 @@ std::string AdviceForMember(absl::string_view cause, bool has_answered,
 }
 
 absl::Status UnreachableError(const std::vector<FailedEndpoint>& failed) {
-  const absl::string_view hint = HintFor(failed.front().cause);
+  const absl::string_view hint = HintFor(failed.front());
   if (failed.size() == 1) {
     return absl::UnavailableError(absl::StrCat("cannot reach ", failed.front().endpoint, ": ",
                                                failed.front().cause, "\nhint: ", hint));

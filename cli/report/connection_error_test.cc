@@ -57,7 +57,9 @@ TEST(ConnectionErrorTest, SaysWhatToLookAt) {
   EXPECT_THAT(UnreachableError({{"127.0.0.1:7400", "connection refused"}}),
               StatusIs(absl::StatusCode::kUnavailable,
                        "cannot reach 127.0.0.1:7400: connection refused\n"
-                       "hint: is slipstreamd running there? Start one here with: slipstreamd"));
+                       "hint: is slipstreamd running there? See systemctl status slipstream, or "
+                       "run slipstreamd"));
+  EXPECT_THAT(UnreachableError({{"unix:/s", "Permission denied"}}).message(), HasSubstr("group"));
 }
 
 TEST(ConnectionErrorTest, DoesNotTakeForDownAMemberThatMayRun) {

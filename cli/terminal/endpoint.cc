@@ -49,6 +49,8 @@ absl::Status CheckKind(absl::string_view text) {
   if (std::any_of(text.begin(), text.end(), absl::ascii_isspace)) {
     return WrongEndpoint(text, "has a space in it");
   }
+  if (text[0] == '/')
+    return absl::InvalidArgumentError(absl::StrCat("write a socket as unix:", text));
   if (text.find('/') != absl::string_view::npos) return WrongEndpoint(text, "has a slash in it");
   return absl::OkStatus();
 }

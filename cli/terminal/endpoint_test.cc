@@ -46,6 +46,7 @@ TEST(EndpointTest, NamesThePartThatIsWrong) {
       {"http://http://a", "is a URL; write HOST:PORT, for example 127.0.0.1:7400"},
       {"a 7400", "has a space in it"},
       {"a:1 b:2", "has a space in it"},
+      {"/run/socket", "as unix:/run/socket"},
       {"a:7400/", "has a slash in it"},
   };
   for (const auto& c : cases) {

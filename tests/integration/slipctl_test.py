@@ -759,7 +759,8 @@ class UnreachableTest(harness.TestCase):
     self.assertEqual(
         result.error,
         f"slipctl: cannot reach 127.0.0.1:{port}: connection refused\n"
-        "hint: is slipstreamd running there? Start one here with: slipstreamd\n")
+        "hint: is slipstreamd running there? See systemctl status slipstream, "
+        "or run slipstreamd\n")
     self.assertLess(result.seconds, 20)
 
   def test_does_so_in_every_command(self):
