@@ -47,6 +47,11 @@ bool IsSilence(const absl::Status& status) {
   return IsOfCall(status) && absl::IsDeadlineExceeded(status) && base::ReasonOf(status).empty();
 }
 
+absl::Duration ClockOffsetOf(const absl::StatusOr<v1::StatusResponse>& status) {
+  if (!status.ok() || status->clock_ms() == 0) return absl::ZeroDuration();
+  return absl::FromUnixMillis(static_cast<int64_t>(status->clock_ms())) - absl::Now();
+}
+
 }  // namespace
 
 // Makes calls with the level and the token, at one node after the other.
@@ -388,7 +393,9 @@ absl::StatusOr<v1::ListRolloutsResponse> Client::ListRollouts(const std::string&
 }
 
 absl::StatusOr<v1::StatusResponse> Client::Status() {
-  return connection_->AskAdmin(&v1::AdminService::Stub::Status, v1::StatusRequest());
+  auto status = connection_->AskAdmin(&v1::AdminService::Stub::Status, v1::StatusRequest());
+  if (status.ok()) clock_offset_ = ClockOffsetOf(status);
+  return status;
 }
 
 absl::StatusOr<v1::MembersResponse> Client::Members(absl::Duration timeout) {
@@ -534,12 +541,9 @@ absl::StatusOr<v1::SaveSnapshotResponse> Client::SaveSnapshot(
 
 absl::Time Client::Now() {
   if (!clock_offset_.has_value()) {
-    const v1::StatusResponse status =
-        Call(&v1::AdminService::Stub::Status, connection_->admin(), v1::StatusRequest(),
-             {endpoint(), connection_->call_timeout()})
-            .value_or(v1::StatusResponse());
-    const absl::Time theirs = absl::FromUnixMillis(static_cast<int64_t>(status.clock_ms()));
-    clock_offset_ = status.clock_ms() == 0 ? absl::ZeroDuration() : theirs - absl::Now();
+    const CallOptions call{endpoint(), connection_->call_timeout()};
+    clock_offset_ = ClockOffsetOf(
+        Call(&v1::AdminService::Stub::Status, connection_->admin(), v1::StatusRequest(), call));
   }
   return absl::Now() + *clock_offset_;
 }

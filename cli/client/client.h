@@ -102,7 +102,7 @@ class Client {
   const std::string& endpoint() const;
   // Whether the certificate is limited to prefixes. Then Status is short, and Scan is refused.
   bool is_limited() const;
-  // By the clock of the node that was asked first, or else by that of this machine.
+  // By the clock of the node that last gave its status, or else by that of this machine.
   absl::Time Now();
   // The level of calls about keys.
   v1::Level level() const;

@@ -16,6 +16,7 @@
 #include "cli/terminal/endpoint.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/sockets/channel.h"
+#include "node/sockets/name_lookup.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/transport_security.h"
 #include "slipstream/v1/admin.grpc.pb.h"
@@ -33,6 +34,7 @@ constexpr int kKeepaliveTimeoutMs = 10'000;
 constexpr int kConnectAttemptsMax = 3;
 // gRPC waits for one channel at a time, so those that are connecting take turns.
 constexpr absl::Duration kDialTurn = absl::Milliseconds(20);
+constexpr absl::Duration kAddressHeadStart = absl::Milliseconds(250);
 
 using node::DeadlineAfter;
 
@@ -94,11 +96,10 @@ class Dial {
       state = channel_->GetState(/*try_to_connect=*/true);
     }
     if (state == GRPC_CHANNEL_READY) return true;
-    const absl::Duration left = ends_at_ - node::SteadyNow();
-    if (left <= absl::ZeroDuration())
+    if (left() <= absl::ZeroDuration())
       return absl::UnavailableError(absl::StrCat("no answer within ", DescribeDuration(timeout_)));
     if (state != GRPC_CHANNEL_TRANSIENT_FAILURE) return false;
-    const grpc::Status failure = FailureOf(channel_, DeadlineAfter(left));
+    const grpc::Status failure = FailureOf(channel_, DeadlineAfter(left()));
     if (failure.ok()) return true;
     if (HasKnownCause(failure.error_message()) || ++failure_count_ == kConnectAttemptsMax)
       return absl::UnavailableError(ExplainConnectionFailure(failure.error_message()));
@@ -106,6 +107,14 @@ class Dial {
     return false;
   }
 
+  // gRPC waits 20 s for a silent address of a name. Returns all of them, once, after such a wait.
+  std::vector<std::string> TakeAddresses() {
+    if (!is_whole_name_ || left() > timeout_ - kAddressHeadStart) return {};
+    is_whole_name_ = lookup_.Addresses().empty();
+    return lookup_.Addresses().size() < 2 ? std::vector<std::string>() : lookup_.Addresses();
+  }
+
+  absl::Duration left() const { return ends_at_ - node::SteadyNow(); }
   const std::string& endpoint() const { return target_.endpoint; }
   const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
 
@@ -116,6 +125,8 @@ class Dial {
   const absl::Duration ends_at_;  // On the steady clock.
   std::shared_ptr<grpc::Channel> channel_;
   int failure_count_ = 0;
+  bool is_whole_name_ = target_.address.empty();
+  node::NameLookup lookup_{target_.endpoint};
 };
 
 }  // namespace
@@ -166,6 +177,8 @@ Connector::Reached Connector::ConnectToFirst(const std::vector<std::string>& end
       const absl::StatusOr<bool> is_ready = dial->Await(kDialTurn);
       if (is_ready.value_or(false)) return {dial->channel(), dial->endpoint(), std::move(causes)};
       if (is_ready.ok()) {
+        for (const std::string& address : dial->TakeAddresses())
+          dials.emplace_back(Target{dial->endpoint(), address}, credentials_, dial->left());
         ++dial;
         continue;
       }

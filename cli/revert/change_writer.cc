@@ -108,7 +108,7 @@ absl::StatusOr<ChangeWriter::Batch> ChangeWriter::Prepare(size_t change_count) {
 void ChangeWriter::AddTo(Batch& batch, const Change& change,
                          const v1::MultiGetResponse::Item& held) const {
   const absl::Duration ttl =
-      absl::FromUnixMillis(static_cast<int64_t>(change.expires_at_ms)) - node_.Now();
+      absl::FromUnixMillis(static_cast<int64_t>(change.expires_at_ms)) - node_.client().Now();
   ChangeKind kind = change.kind;
   if (change.expires_at_ms != 0 && ttl <= absl::ZeroDuration()) {
     ++batch.outcome.expired_count;

@@ -15,7 +15,6 @@
 #include "cli/terminal/text.h"
 #include "gossip/marks/level.h"
 #include "node/backup/if_behind.h"
-#include "node/threads/real_clock.h"
 
 namespace slipstream::cli {
 namespace {
@@ -54,7 +53,7 @@ absl::Status AllRefuse(const std::map<std::string, absl::Status>& refusals) {
 }  // namespace
 
 RevertNode::RevertNode(std::unique_ptr<Client> client, v1::StatusResponse status)
-    : client_(std::move(client)), status_(std::move(status)), status_at_(node::SteadyNow()) {}
+    : client_(std::move(client)), status_(std::move(status)) {}
 
 absl::StatusOr<RevertNode> RevertNode::Connect(const std::string& endpoint, const Session& session,
                                                const Consistency& consistency) {
@@ -169,11 +168,6 @@ absl::StatusOr<std::vector<std::string>> RevertNode::ListAway() {
     names.push_back(member.name().empty() ? member.endpoint() : member.name());
   }
   return names;
-}
-
-absl::Time RevertNode::Now() const {
-  return absl::FromUnixMillis(static_cast<int64_t>(status_.clock_ms())) +
-         (node::SteadyNow() - status_at_);
 }
 
 }  // namespace slipstream::cli

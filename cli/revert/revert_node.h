@@ -38,9 +38,6 @@ class RevertNode {
   // Returns the names of the members that the node does not reach.
   absl::StatusOr<std::vector<std::string>> ListAway();
 
-  // The time by the node's clock, which is what turns a time to live into a moment.
-  absl::Time Now() const;
-
   Client& client() { return *client_; }
   // As it was when the node was found.
   const v1::StatusResponse& status() const { return status_; }
@@ -57,7 +54,6 @@ class RevertNode {
 
   std::unique_ptr<Client> client_;
   v1::StatusResponse status_;
-  absl::Duration status_at_;  // On the steady clock.
 };
 
 }  // namespace slipstream::cli

@@ -126,9 +126,9 @@ class RevertRun {
       has_sessions = true;
       return scope.covers_sessions;
     };
-    SLIP_ASSIGN_OR_RETURN(
-        std::unique_ptr<SnapshotKeys> keys,
-        SnapshotKeys::Open(report_.snapshot.path, request, KeyOrder::kBytes, node_.Now(), also));
+    SLIP_ASSIGN_OR_RETURN(std::unique_ptr<SnapshotKeys> keys,
+                          SnapshotKeys::Open(report_.snapshot.path, request, KeyOrder::kBytes,
+                                             node_.client().Now(), also));
     if (scope.covers_sessions || (IsAllKeys(scope.range) && !scope.is_missing_only)) return keys;
     if (has_sessions || HasFurtherRecords(scope.range, node_.client().endpoint(), session_))
       session_.error << SessionsWarning("they can stay logged out, or outlive their end") << "\n";

@@ -230,6 +230,9 @@ absl::StatusOr<PairParser::Outcome> CsvParser::TakeOtherNames() {
   for (size_t i = 0; i < columns_.size(); ++i) {
     const std::string name = absl::AsciiStrToLower(absl::StripAsciiWhitespace(columns_[i]));
     if (name == "encoding") encoding_column_ = i;
+    const bool is_meant = name == "ttl" || name == "delete" || absl::StartsWith(name, "expir");
+    if (is_meant && i != key_column_ && i != value_column_)
+      remark_ = absl::StrCat("the column ", Quote(name), " is left out; JSON Lines can say that");
     if (name != "key_encoding" && name != "expires_at_ms") continue;
     return absl::InvalidArgumentError(
         absl::StrCat("names a column ", Quote(columns_[i]), ", which only JSON Lines can have"));

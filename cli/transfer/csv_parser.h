@@ -38,6 +38,7 @@ class CsvParser : public PairParser {
       : separator_(separator), mode_(mode), layout_(std::move(layout)) {}
 
   absl::StatusOr<Outcome> Take(const TextLine& line, Pair& pair) override;
+  std::string Remark() const override { return remark_; }
 
   bool has_heading() const { return has_heading_; }
 
@@ -77,6 +78,7 @@ class CsvParser : public PairParser {
   size_t value_column_ = 1;
   std::optional<size_t> encoding_column_;
   size_t column_count_ = 2;  // Further ones must be empty.
+  std::string remark_;
 };
 
 }  // namespace slipstream::cli

@@ -185,10 +185,15 @@ absl::StatusOr<Dialect> DetectTable(const std::vector<TextLine>& sample, ImportF
 // Settles what the first row of a table is, if nobody has said it.
 void JudgeFirstRow(const TextHead& head, const DialectHints& hints, Dialect& dialect) {
   dialect.first_row = hints.first_row;
-  if (hints.first_row != FirstRow::kUnknown) return;
+  if (hints.first_row == FirstRow::kPair) return;
   const Reading reading = Read(SampleOf(head, kSampleLinesMax), dialect, hints.columns);
   const HeadingGuess guess = GuessHeading(reading.pairs);
-  if (reading.has_heading) return;
+  if (reading.has_heading) {
+    // Below a title, the parser then names it.
+    if (reading.fault_count > 0 && !reading.pairs.empty() && reading.pairs[0].second.empty())
+      dialect.first_row = FirstRow::kUnknown;
+    return;
+  }
   bool is_title = true;
   for (size_t i = 1; i < std::min(reading.pairs.size(), kTitleLinesMax); ++i) {
     if (guess == HeadingGuess::kSure) break;
@@ -204,7 +209,7 @@ void JudgeFirstRow(const TextHead& head, const DialectHints& hints, Dialect& dia
                      " leaves both out, --no-heading keeps it as data");
     return;
   }
-  if (guess == HeadingGuess::kNone) return;
+  if (guess == HeadingGuess::kNone || hints.first_row == FirstRow::kHeading) return;
   const TextLine& line = reading.lines.front();
   // Tab-separated lines are what programs write, and further down an import may be going on.
   const bool is_heading = guess == HeadingGuess::kSure && dialect.format == ImportFormat::kCsv &&

@@ -14,7 +14,7 @@
 #include "cli/terminal/interrupt.h"
 #include "cli/terminal/text.h"
 #include "gossip/marks/level.h"
-#include "node/sockets/channel.h"
+#include "node/sockets/name_lookup.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::cli {

@@ -13,7 +13,7 @@
 #include "base/random.h"
 #include "node/edge/edge_options.h"
 #include "node/edge/hub_connection.h"
-#include "node/edge/name_lookup.h"
+#include "node/sockets/name_lookup.h"
 
 namespace slipstream::node {
 

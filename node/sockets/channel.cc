@@ -1,7 +1,6 @@
 #include "node/sockets/channel.h"
 
 #include <fstream>
-#include <set>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -35,17 +34,6 @@ std::string AddressesInHostsFile(const Endpoint& endpoint) {
 }
 
 }  // namespace
-
-std::vector<std::string> AddressesOf(const std::string& endpoint) {
-  const absl::StatusOr<Endpoint> parsed = ParseEndpoint(endpoint);
-  if (!parsed.ok()) return {};
-  std::set<std::string> targets;
-  for (const SocketAddress& each : Resolve(*parsed).value_or(std::vector<SocketAddress>())) {
-    const Endpoint address{.host = HostOf(each), .port = parsed->port};
-    targets.insert((IsIpv6(address.host) ? "ipv6:" : "ipv4:") + ToString(address));
-  }
-  return {targets.begin(), targets.end()};
-}
 
 std::shared_ptr<grpc::Channel> MakeChannel(
     const ChannelRoute& route, const std::shared_ptr<grpc::ChannelCredentials>& credentials,

@@ -5,7 +5,6 @@
 
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "grpcpp/channel.h"
 #include "grpcpp/security/credentials.h"
@@ -19,10 +18,6 @@ struct ChannelRoute {
   std::string address = {};  // Which address of that host, as gRPC names it; empty: any.
   bool has_proxy = false;    // The arguments name a proxy, which looks the host up.
 };
-
-// Returns the addresses of HOST:PORT for a ChannelRoute, in an order that does not depend on the
-// resolver; none if the name cannot be looked up. May wait for a name server.
-std::vector<std::string> AddressesOf(const std::string& endpoint);
 
 // Waits for no name server. The channel makes its own attempt to connect, and so shares neither the
 // failure nor the backoff of an earlier one.

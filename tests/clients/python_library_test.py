@@ -142,6 +142,17 @@ class LibraryTest(nodes.NetworkTestCase):
     self.assertEqual(os.path.basename(warned.filename), os.path.basename(__file__))
     self.assertIsNone(db.get("k", timeout=SECONDS_MAX))
 
+  def test_it_warns_of_what_is_no_endpoint_or_no_flag(self):
+    for endpoint in ("n1", "http://n1:7400"):
+      self.assertWarnsRegex(UserWarning, "HOST:PORT", slipstream_kv.Client, endpoint)
+    self.assertWarnsRegex(UserWarning, "attribute token", slipstream_kv.Client, "n1:7400",
+                          session_token="s1")
+
+  def test_it_refuses_a_record_or_a_text_for_a_pair(self):
+    for pairs in ([{"key": "a", "value": "1"}], ("US", "DE")):
+      self.assertRaisesRegex(TypeError, "a pair is", self.db.put_many, pairs)
+    self.assertEqual(self.db.put_many([["a", "1"]]), 1)
+
   def test_an_error_can_be_sent_to_another_process(self):
     with self.assertRaises(slipstream_kv.Error) as raised:
       self.db.get("")

@@ -58,8 +58,15 @@ class BulkTest(cluster.GrpcTestCase):
 
   def test_an_import_tells_of_a_title_above_a_heading(self):
     table = b"Prices 2027;\nArticle;Cost\nA1;10\nA2;20\n"
-    self.assertIn("line 2 is taken for a key, but may be a heading below a title",
-                  self.run_ok("import", stdin=table).error)
+    for flags in ((), ("--heading",)):
+      self.assertIn("line 2 is taken for a key, but may be a heading below a title",
+                    self.run_ok("import", *flags, stdin=table).error)
+    named = harness.slipctl("import", "--heading", stdin=b"Prices,\nkey,value\na,1\n",
+                            endpoint=self.node.endpoint)
+    self.assertIn("--from-line=2", named.error)
+
+  def test_an_import_tells_of_a_column_that_was_meant_to_do_something(self):
+    self.assertIn('column "ttl"', self.run_ok("import", stdin=b"key,value,TTL\na,1,60\n").error)
 
   def test_incr_warns_only_where_counts_can_be_lost_by_its_default(self):
     self.assertEqual(self.run_ok("incr", "n").error, "")

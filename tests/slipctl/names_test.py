@@ -36,6 +36,19 @@ class NamesTest(cluster.GrpcTestCase):
       self.assertEqual(result.code, 0, result)
     cluster.wait_for_outcome("OK", edge.get, b"c/key")
 
+  def test_a_silent_address_of_a_name_is_passed_by(self):
+    self.assertEqual(harness.run(["ip", "link", "set", "lo", "up"]).code, 0)
+    node = cluster.Node(self.path("n"), name="n", listen="127.0.0.3:0")
+    self.addCleanup(node.discard)
+    port = int(node.start().endpoint.rpartition(":")[2])
+    self.enterContext(socket.create_server(("127.0.0.2", port)))
+    Path(self.path("hosts")).write_text("127.0.0.2 nodes\n127.0.0.3 nodes\n")
+    result = harness.run(["unshare", "--mount", "sh", "-c",
+                          'mount --bind "$0/hosts" /etc/hosts && exec "$@"', self.directory,
+                          harness.SLIPCTL, "put", "k", "v", f"--endpoint=nodes:{port}",
+                          "--timeout=10s"])
+    self.assertEqual(result.code, 0, result)
+
 
 if __name__ == "__main__":
   network.become_router()

@@ -3,7 +3,7 @@
 import type { Duration } from "./generated/google/protobuf/Duration";
 import type { Operation } from "./generated/slipstream/v1/Operation";
 import type { Bytes } from "./types";
-import { toBytes, toOperation } from "./wire";
+import { toBytes, toOperation, toPair } from "./wire";
 
 const GROUP_OPERATIONS_MAX = 1000;
 const GROUP_BYTES_MAX = 1 << 20;
@@ -31,9 +31,8 @@ export async function* windowsOf(pairs: Pairs, ttl: Duration | undefined): Async
     pairCount,
   });
   for await (const pair of pairs) {
-    // A text would pass for a pair of its first two letters.
-    if (!Array.isArray(pair)) throw new TypeError("a pair is an array of a key and a value");
-    const [key, value] = [toBytes(pair[0]), toBytes(pair[1])];
+    const [givenKey, givenValue] = toPair(pair);
+    const [key, value] = [toBytes(givenKey), toBytes(givenValue)];
     const bytes = key.length + value.length;
     let group = groups.at(-1);
     if (!group || group.size === GROUP_OPERATIONS_MAX || groupBytes + bytes > GROUP_BYTES_MAX) {

@@ -7,7 +7,7 @@ import { hasReason, instead } from "./errors";
 import { Failover } from "./failover";
 import { ListDetail } from "./generated/slipstream/v1/ListDetail";
 import { Lock, type LockOptions } from "./lock";
-import { checkOptions, type Names } from "./options";
+import { checkOptions, type Names, warn } from "./options";
 import { checkDuration } from "./time";
 import { TlsDirectory } from "./tls";
 import { mergeTokens } from "./token";
@@ -121,6 +121,9 @@ export class Client {
       !unique.every((endpoint) => ENDPOINT.test(endpoint) || UNIX_SOCKET.test(endpoint))
     ) {
       throw new TypeError(`endpoints are HOST:PORT, not ${JSON.stringify(endpoints)}`);
+    }
+    if (typeof sessionToken === "string") {
+      warn("sessionToken", "sessionToken is true or false: assign a token to the property token");
     }
     wire.toLevel(level);
     this.#level = level;
@@ -386,9 +389,10 @@ export class Client {
 
   #transaction(expect: ByKey<Expected>, write: ByKey<Bytes | null>, options: WriteOptions) {
     const ttl = wire.toTtl(options.ttlMs);
+    const pairs = <T>(byKey: ByKey<T>) => Array.from(wire.pairsOf(byKey), wire.toPair);
     return {
-      preconditions: Array.from(wire.pairsOf(expect), (pair) => wire.toPrecondition(...pair)),
-      operations: Array.from(wire.pairsOf(write), (pair) => wire.toOperation(...pair, ttl)),
+      preconditions: pairs(expect).map((pair) => wire.toPrecondition(...pair)),
+      operations: pairs(write).map((pair) => wire.toOperation(...pair, ttl)),
       level: this.#levelOf(options),
     };
   }

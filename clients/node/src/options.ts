@@ -40,7 +40,7 @@ export function checkOptions(
       if (names[name] === true || Reflect.get(options, name) === undefined) continue;
       const own = ownNameOf(name, names);
       if (own) throw new TypeError(`${call} has no option ${name}: use ${describe(own)}`);
-      warn(name, `${call} ignores the option ${name}: it takes ${listOf(names)}`);
+      warn(`${call} ${name}`, `${call} ignores the option ${name}: it takes ${listOf(names)}`);
     }
   }
   if (surplus.some((argument) => argument !== undefined)) {
@@ -68,7 +68,7 @@ function listOf(names: object): string {
 }
 
 /** Warns once of each subject. */
-function warn(subject: string, message: string): void {
+export function warn(subject: string, message: string): void {
   if (warned.has(subject) || warned.size >= WARNINGS_MAX) return;
   warned.add(subject);
   process.emitWarning(message, { type: "SlipstreamWarning", code: "SLIPSTREAM_IGNORED_INPUT" });

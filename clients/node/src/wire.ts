@@ -10,6 +10,7 @@ import type { Operation } from "./generated/slipstream/v1/Operation";
 import { OperationKind } from "./generated/slipstream/v1/OperationKind";
 import type { Precondition } from "./generated/slipstream/v1/Precondition";
 import type { Version__Output } from "./generated/slipstream/v1/Version";
+import { warn } from "./options";
 import type { ByKey, Bytes, Expected, Item, Level, Version } from "./types";
 
 type Methods = KvServiceDefinition & AdminServiceDefinition;
@@ -60,7 +61,16 @@ export function toInt64(number: number | bigint): string {
 }
 
 export function pairsOf<T>(byKey: ByKey<T>): Iterable<readonly [Bytes, T]> {
+  // It has no entries, so a forgotten `await` would drop all conditions or writes.
+  if (byKey instanceof Promise) throw new TypeError("keys and values are in a promise: await it");
   return Symbol.iterator in byKey ? byKey : Object.entries(byKey);
+}
+
+export function toPair<T>(pair: readonly [Bytes, T]): readonly [Bytes, T] {
+  // A text would pass for a pair of its first two letters.
+  if (!Array.isArray(pair)) throw new TypeError("a pair is an array of a key and a value");
+  if (pair.length > 2) warn("pair", "a pair has a key and a value, and the rest is ignored");
+  return [pair[0], pair[1]];
 }
 
 export function toPrecondition(key: Bytes, expected: Expected): Precondition {

@@ -3,7 +3,6 @@
 import asyncio
 import collections
 import math
-import socket
 import weakref
 from collections.abc import Callable, Coroutine
 from typing import Any, Generic, TypeVar
@@ -13,6 +12,7 @@ import grpc
 from . import _fork
 from ._errors import Error
 from ._runtime import ChannelClosed, Flag, Target, open_channel
+from ._threads import look_up
 
 T = TypeVar("T")
 
@@ -27,9 +27,8 @@ class AsyncioRuntime:
     return _fork.admit(lambda: _Channel(target))
 
   async def resolve(self, host: str, seconds: float) -> list[str]:
-    look_up = asyncio.get_running_loop().getaddrinfo(host, None, type=socket.SOCK_STREAM)
     try:
-      return [str(entry[4][0]) for entry in await asyncio.wait_for(look_up, seconds)]
+      return await asyncio.wait_for(asyncio.wrap_future(look_up(host)), seconds)
     except asyncio.TimeoutError:  # It is an OSError only from Python 3.11 on.
       raise TimeoutError(host) from None
 

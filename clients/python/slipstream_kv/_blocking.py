@@ -3,7 +3,6 @@
 import concurrent.futures
 import contextlib
 import itertools
-import socket
 import threading
 import weakref
 from collections.abc import Callable, Coroutine, Iterator
@@ -13,7 +12,7 @@ import grpc
 
 from . import _fork
 from ._runtime import ChannelClosed, Flag, Target, open_channel
-from ._threads import ThreadJobs, Threads, are_greenlets, cancellation, run
+from ._threads import ThreadJobs, Threads, are_greenlets, cancellation, look_up, run
 
 # Only a future can be cancelled, and gRPC starts a thread for it. These methods change nothing, so
 # a cancelled job leaves them to their deadline.
@@ -31,18 +30,8 @@ class BlockingRuntime:
     return _fork.admit(lambda: kind(target))
 
   async def resolve(self, host: str, seconds: float) -> list[str]:
-    found: concurrent.futures.Future[list[str]] = concurrent.futures.Future()
-
-    async def look_up() -> None:  # getaddrinfo has no timeout.
-      try:
-        entries = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
-        found.set_result([str(entry[4][0]) for entry in entries])
-      except (OSError, UnicodeError) as error:
-        found.set_exception(error)
-
-    self.spawn("slipstream-resolver", look_up)
     try:
-      return found.result(seconds)
+      return look_up(host).result(seconds)
     except concurrent.futures.TimeoutError:  # It is an OSError only from Python 3.11 on.
       raise TimeoutError(host) from None
 

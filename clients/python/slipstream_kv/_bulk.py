@@ -1,6 +1,6 @@
 """Cuts many pairs into the groups of KvService.Pipeline, and sends them."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping, Set
 
 from . import _errors
 from ._connections import Connection
@@ -21,7 +21,11 @@ def windows(pairs: Iterable[tuple[Bytes, Bytes]]) -> Iterator[tuple[list[Group],
   """
   groups: list[Group] = [{}]
   group_bytes = pair_count = 0
-  for given_key, given_value in pairs:
+  for pair in pairs:
+    # Each of these would pass for a pair of its first two letters or names.
+    if type(pair) is not tuple and isinstance(pair, (str, Mapping, Set)):
+      raise TypeError(f"a pair is a tuple of a key and a value, not a {type(pair).__name__}")
+    given_key, given_value = pair
     key, value = to_bytes(given_key), to_bytes(given_value)
     pair_bytes = len(key) + len(value)
     is_full = len(groups[-1]) == KEY_COUNT_MAX or group_bytes + pair_bytes > _GROUP_BYTES_MAX

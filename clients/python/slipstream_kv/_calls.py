@@ -2,6 +2,7 @@
 
 import functools
 import os
+import re
 import warnings
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
 from pathlib import Path
@@ -39,6 +40,11 @@ class Calls:
       if "?" in name:  # gRPC takes an endpoint for a URL, and drops its query.
         warnings.warn(f"the parameters of the endpoint {name!r} are ignored: give options as "
                       "arguments of the client", stacklevel=3)
+      elif re.fullmatch(r"[^:]*|https?://.*", name):
+        warnings.warn(f"the endpoint {name!r} is not HOST:PORT", stacklevel=3)
+    if isinstance(session_token, str):
+      warnings.warn("session_token is True or False; assign a token to the attribute token",
+                    stacklevel=3)
     self._level = to_level(level)
     self._timeout = positive("timeout", timeout)
     self._token = SessionToken(is_kept=session_token)

@@ -1,8 +1,10 @@
 """Jobs on threads, so that a thread which blocks can wait for the first of several."""
 
+import concurrent.futures
 import contextvars
 import math
 import queue
+import socket
 import sys
 import threading
 from collections.abc import Callable, Coroutine
@@ -28,6 +30,25 @@ def run(coroutine: Coroutine[Any, Any, T]) -> T:
     result: T = end.value
     return result
   raise AssertionError("a blocking call was suspended")
+
+
+def look_up(host: str) -> concurrent.futures.Future[list[str]]:
+  """Finds the IP addresses of a name on a thread of its own.
+
+  getaddrinfo has no timeout, so in a pool the names that get no answer would hold up all others.
+  """
+  found: concurrent.futures.Future[list[str]] = concurrent.futures.Future()
+  found.set_running_or_notify_cancel()
+
+  def ask() -> None:
+    try:
+      entries = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
+      found.set_result([str(entry[4][0]) for entry in entries])
+    except (OSError, UnicodeError) as error:
+      found.set_exception(error)
+
+  threading.Thread(target=ask, name="slipstream-resolver", daemon=True).start()
+  return found
 
 
 def are_greenlets() -> bool:

@@ -59,6 +59,9 @@ test("a wrong argument is refused, and not taken for something else", async () =
     [RangeError, () => db.put("wrong/a", "", { timeoutMs: Infinity })],
     [RangeError, () => db.incr("wrong/kept", { by: 2n ** 63n })],
     [RangeError, () => db.incr("wrong/kept", { by: 0.5 })],
+    [TypeError, () => db.transact(Promise.resolve({ "wrong/kept": null }), { "wrong/a": "" })],
+    [TypeError, () => db.putMany(Promise.resolve({ "wrong/a": "" }))],
+    [TypeError, () => db.transact({}, ["ab"])],
     [RangeError, () => db.lock("wrong/a", { waitMs: -1 })],
   ]) {
     await assert.rejects(async () => call(), type, String(call));
@@ -114,6 +117,12 @@ test("each call warns once of an option or an argument that it does not know", a
     ]);
   }
   assert.deepEqual(await warningsOf("get", { ttlMs: 1 }), ["get ignores the option ttlMs"]);
+  assert.deepEqual(await warningsOf("Client", { ttlMs: 1 }), ["Client ignores the option ttlMs"]);
+  assert.deepEqual(await warningsOf("Client", { sessionToken: "s1" }), [
+    "sessionToken is true or false",
+  ]);
+  await db.transact({}, [["options/a", "", 1000]]);
+  assert.match(mock.calls.at(-1).arguments[0], /^a pair has a key and a value/);
   assert.deepEqual(await warningsOf("incr", 5), ["incr ignores an argument"]);
   assert.deepEqual(await warningsOf("put", new Date()), ["put ignores an argument"]);
 });

@@ -1,15 +1,18 @@
 """What only AsyncClient has: cancelled tasks, `async with`, and one event loop after another."""
 
 import asyncio
+import concurrent.futures
 import gc
 import inspect
 import os
+import threading
 import time
 
 import grpc
 
 import slipstream_kv
 from case import NODE, SECONDS_MAX, check, frozen_node, in_event_loop
+from slipstream_kv._asyncio import AsyncioRuntime
 from slipstream_kv._generated import admin_pb2, admin_pb2_grpc
 
 db = slipstream_kv.AsyncClient(NODE, timeout=SECONDS_MAX)
@@ -140,3 +143,16 @@ async def test_the_blocking_client_works_beside_it():
   with slipstream_kv.Client(NODE, timeout=SECONDS_MAX) as blocking:
     await db.put("k", "v")
     check.assertEqual([item.value for item in blocking.scan()], [b"v"])
+
+
+@in_event_loop
+async def test_a_name_is_looked_up_while_the_executor_of_the_loop_is_busy():
+  loop = asyncio.get_running_loop()
+  loop.set_default_executor(concurrent.futures.ThreadPoolExecutor(1))
+  is_over = threading.Event()
+  busy = loop.run_in_executor(None, is_over.wait)
+  try:
+    check.assertIn("127.0.0.1", await AsyncioRuntime().resolve("localhost", SECONDS_MAX))
+  finally:
+    is_over.set()
+    await busy

@@ -1,20 +1,42 @@
-#include "node/edge/name_lookup.h"
+#include "node/sockets/name_lookup.h"
 
+#include <arpa/inet.h>
 #include <netdb.h>
 
 #include <cstring>
 #include <set>
 
-#include "absl/strings/str_cat.h"
+#include "absl/strings/match.h"
 #include "node/threads/real_clock.h"
-#include "node/tls/host_name.h"
 
 namespace slipstream::node {
 namespace {
 
 constexpr absl::Duration kLookupLife = absl::Minutes(1);
 
+bool IsAddress(const std::string& host) {
+  in6_addr bytes{};
+  return inet_pton(AF_INET, host.c_str(), &bytes) == 1 ||
+         inet_pton(AF_INET6, host.c_str(), &bytes) == 1;
+}
+
+// As gRPC names them.
+std::vector<std::string> TargetsOf(const std::vector<SocketAddress>& addresses, uint16_t port) {
+  std::set<std::string> targets;
+  for (const SocketAddress& each : addresses) {
+    const Endpoint address{.host = HostOf(each), .port = port};
+    targets.insert((absl::StrContains(address.host, ':') ? "ipv6:" : "ipv4:") + ToString(address));
+  }
+  return {targets.begin(), targets.end()};
+}
+
 }  // namespace
+
+std::vector<std::string> AddressesOf(const std::string& endpoint) {
+  const absl::StatusOr<Endpoint> parsed = ParseEndpoint(endpoint);
+  if (!parsed.ok()) return {};
+  return TargetsOf(Resolve(*parsed).value_or(std::vector<SocketAddress>()), parsed->port);
+}
 
 struct NameLookup::Request {
   ~Request() {
@@ -36,7 +58,7 @@ NameLookup::~NameLookup() {
 
 const std::vector<std::string>& NameLookup::Addresses() {
   if (request_ != nullptr && gai_error(&request_->call) != EAI_INPROGRESS) TakeResult();
-  const bool is_name = !endpoint_.host.empty() && AddressBytesOf(endpoint_.host).empty();
+  const bool is_name = !endpoint_.host.empty() && !IsAddress(endpoint_.host);
   if (is_name && request_ == nullptr && SteadyNow() - begun_at_ >= kLookupLife) {
     begun_at_ = SteadyNow();
     request_ = std::make_unique<Request>();
@@ -51,14 +73,13 @@ const std::vector<std::string>& NameLookup::Addresses() {
 }
 
 void NameLookup::TakeResult() {
-  std::set<std::string> found;
+  std::vector<SocketAddress> found;
   for (const addrinfo* each = request_->call.ar_result; each != nullptr; each = each->ai_next) {
     SocketAddress address{.length = each->ai_addrlen};
     std::memcpy(&address.storage, each->ai_addr, each->ai_addrlen);
-    found.insert(absl::StrCat(each->ai_family == AF_INET6 ? "ipv6:" : "ipv4:",
-                              ToString(Endpoint{HostOf(address), endpoint_.port})));
+    found.push_back(address);
   }
-  addresses_.assign(found.begin(), found.end());
+  addresses_ = TargetsOf(found, endpoint_.port);
   request_.reset();
 }
 

@@ -1,7 +1,7 @@
 // NameLookup: the addresses of a host name, found in the background. An edge is often cut off, and
 // a look-up then takes many seconds.
-#ifndef SLIPSTREAM_NODE_EDGE_NAME_LOOKUP_H_
-#define SLIPSTREAM_NODE_EDGE_NAME_LOOKUP_H_
+#ifndef SLIPSTREAM_NODE_SOCKETS_NAME_LOOKUP_H_
+#define SLIPSTREAM_NODE_SOCKETS_NAME_LOOKUP_H_
 
 #include <memory>
 #include <string>
@@ -11,6 +11,10 @@
 #include "node/sockets/endpoint.h"
 
 namespace slipstream::node {
+
+// Returns the addresses of HOST:PORT for a ChannelRoute, in an order that does not depend on the
+// resolver; none if the name cannot be looked up. May wait for a name server.
+std::vector<std::string> AddressesOf(const std::string& endpoint);
 
 // Not thread-safe. No method waits.
 class NameLookup {
@@ -38,4 +42,4 @@ class NameLookup {
 
 }  // namespace slipstream::node
 
-#endif  // SLIPSTREAM_NODE_EDGE_NAME_LOOKUP_H_
+#endif  // SLIPSTREAM_NODE_SOCKETS_NAME_LOOKUP_H_
