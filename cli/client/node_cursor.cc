@@ -8,6 +8,7 @@
 #include "cli/client/classify.h"
 #include "cli/client/stub_calls.h"
 #include "cli/report/connection_error.h"
+#include "node/sockets/stuck_connections.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::cli {
@@ -16,6 +17,7 @@ namespace slipstream::cli {
 constexpr absl::Duration kRenewalPause = absl::Seconds(1);
 
 absl::Status NodeCursor::ConnectAmong(size_t count) {
+  if (!endpoint_.empty()) node::ResetStuckConnections(endpoint_);
   const std::vector<std::string>& all = nodes_.endpoints;
   const absl::Status refreshed = connector_->Refresh();
   std::vector<std::string> left;

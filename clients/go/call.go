@@ -2,7 +2,10 @@ package slipstream
 
 import (
 	"context"
+	"strconv"
 	"time"
+
+	"google.golang.org/grpc/metadata"
 )
 
 // silenceMin is how long a node must have failed to answer before later calls leave it.
@@ -38,6 +41,13 @@ type visit[T any] struct {
 // A node may hold a write until shortly before its deadline, and then refuse it. A second refusal
 // would hardly be back in time, and the outcome would then be unknown.
 const lastRefusalTime = 500 * time.Millisecond
+
+const (
+	// A write that another may overtake must arrive within its head start, and within this time.
+	arrivalTimeMax = 5 * time.Second
+	// After a write has come late, clocks or the link make such a bound useless for this time.
+	unboundTime = 10 * time.Second
+)
 
 // A call gives each node that it asks until its end, as if that were the only one. It belongs to
 // the caller's goroutine.
@@ -96,6 +106,10 @@ func (c *call[T]) run() *visit[T] {
 			return nil
 		case v == nil:
 			v = c.wait()
+		case v.err != nil && v.err.Reason == "CALL_LATE": // This call still waits for that write.
+			c.unbind()
+			c.failures.note(v.err)
+			v.err, v.sentAt = nil, time.Time{}
 		case v.err == nil && v.sentAt.IsZero():
 			v = c.send(v)
 		default:
@@ -173,7 +187,13 @@ func (c *call[T]) step(v *visit[T]) *visit[T] {
 		v.err = v.conn.wait(c.ctx, "", time.Until(c.end))
 		return v
 	}
-	v.result, v.err = c.attempt(c.ctx, v.conn, time.Until(c.end))
+	ctx := c.ctx
+	if c.effect == repeatable && len(c.pool.endpoints) > 1 && c.isBound() {
+		arriveBy := v.sentAt.Add(shorter(c.turns.headStart, arrivalTimeMax)).UnixMilli()
+		ctx = metadata.AppendToOutgoingContext(
+			ctx, "slipstream-arrive-by", strconv.FormatInt(arriveBy, 10))
+	}
+	v.result, v.err = c.attempt(ctx, v.conn, time.Until(c.end))
 	if v.err == nil || !verdicts[v.err.Reason].isSilence {
 		v.conn.noteAnswer()
 	}

@@ -14,6 +14,8 @@ type failover struct {
 	// current is the index of the endpoint that calls begin with.
 	current  int
 	failback failbackSchedule
+	// Until then, writes need not arrive in time.
+	unboundUntil time.Time
 }
 
 // begin returns the endpoint that a call asks first, and starts a check for failback if one is due.
@@ -24,6 +26,18 @@ func (f *failover) begin() int {
 		go f.failBack(f.current)
 	}
 	return f.current
+}
+
+func (f *failover) unbind() {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	f.unboundUntil = time.Now().Add(unboundTime)
+}
+
+func (f *failover) isBound() bool {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	return !time.Now().Before(f.unboundUntil)
 }
 
 // prefer lets the next calls begin at an endpoint.

@@ -79,11 +79,15 @@ void AddressBook::Review() {
   }
   for (const std::string& endpoint : listed_) {
     const bool is_known = std::any_of(aliases_.begin(), aliases_.end(), [&](const Alias& alias) {
-      return alias.endpoint == endpoint;
+      return alias.endpoint == endpoint && alias.seat != kInherited;
     });
     const Seat* const seat = is_known ? nullptr : SeatAt(endpoint);
     if (seat != nullptr) SetAlias(*seat, endpoint);
+    // Nobody has been removed before the second epoch.
+    if (seat == nullptr && !is_known && is_new_ && epoch_.number > 1)
+      aliases_.push_back({.endpoint = endpoint, .seat = kInherited, .was_listed = true});
   }
+  is_new_ = false;
 }
 
 void AddressBook::FollowMove(const Seat& seat) {
@@ -242,7 +246,8 @@ std::vector<Contact> AddressBook::Contacts(Formers formers) const {
   for (const std::string& endpoint : listed_) {
     const auto alias = std::find_if(aliases_.begin(), aliases_.end(),
                                     [&](const Alias& each) { return each.endpoint == endpoint; });
-    if (alias != aliases_.end() && epoch_.Find(alias->seat) == nullptr) continue;
+    if (alias != aliases_.end() && alias->seat != kInherited && epoch_.Find(alias->seat) == nullptr)
+      continue;
     add({endpoint, epoch_.number == 0 ? MemberRole::kVoter : MemberRole::kOutsider});
   }
   for (const std::string& endpoint : join_) add({endpoint, MemberRole::kOutsider});

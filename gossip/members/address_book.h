@@ -3,7 +3,8 @@
 // The epoch has one address for each seat, but a host may know the same node by another name, or
 // reach it through a relay. So an endpoint of --peers that leads to a member becomes the *alias* of
 // that seat, and is called in its place. Aliases also remember the list: an endpoint without one is
-// new, and one that has left the list names a member that the operator wants out.
+// new, and one that has left the list names a member that the operator wants out. A new disk
+// does not know the earlier list, so it marks as *inherited* what leads to no member at first.
 //
 // A seat belongs to a node id. When its address no longer answers with that id and another one
 // does, the other becomes its alias too.
@@ -26,6 +27,9 @@
 
 namespace slipstream::gossip {
 
+// The seat of an alias that only marks its endpoint as inherited. No epoch has it.
+inline constexpr SeatId kInherited = 0;
+
 struct Alias {
   std::string endpoint;
   SeatId seat = 0;  // If the seat is gone, the endpoint is ignored while it stays in --peers.
@@ -44,7 +48,8 @@ class AddressBook {
         epoch_(*epoch),
         members_(*members),
         aliases_(std::move(aliases)),
-        join_(std::move(join)) {}
+        join_(std::move(join)),
+        is_new_(epoch->number == 0) {}
 
   // The endpoints of --peers.
   void set_listed(std::vector<std::string> listed) { listed_ = std::move(listed); }
@@ -57,7 +62,10 @@ class AddressBook {
   };
   void OnCalled(NodeId node_id, const Call& call);
   // The node has entered another cluster.
-  void Clear() { aliases_.clear(); }
+  void Clear() {
+    aliases_.clear();
+    is_new_ = true;
+  }
 
   // Returns whom to call: the members, on request those that the epoch has removed, and whoever
   // else is named.
@@ -75,7 +83,7 @@ class AddressBook {
   bool NamesOthers() const;
   const std::vector<std::string>& join() const { return join_; }
 
-  // Returns the listed endpoints that lead to no member, and never have.
+  // Returns the listed endpoints that lead to no member, and never have; but no inherited ones.
   std::vector<std::string> Unknown() const;
   // Whether --peers or --join names `endpoint`.
   bool IsNamed(const std::string& endpoint) const {
@@ -112,6 +120,7 @@ class AddressBook {
   std::map<SeatId, std::string> agreed_;
   const std::vector<std::string> join_;
   std::vector<std::string> listed_;
+  bool is_new_;  // It has yet to review the first epoch that this node knows of its cluster.
 };
 
 // Whether `endpoint` has a host such as 0.0.0.0, by which no other machine reaches it.

@@ -121,6 +121,20 @@ TEST_F(AddressBookTest, ARemovedMemberThatIsStillListedIsNotWantedBack) {
   EXPECT_THAT(book_.Unknown(), ElementsAre("n3"));
 }
 
+TEST_F(AddressBookTest, ANewDiskTakesNoEndpointOfItsFirstListForAChange) {
+  epoch_.number = 5;
+  book_.Clear();
+  List({"n2", "relay", "removed"});
+  EXPECT_THAT(book_.Unknown(), IsEmpty());
+  Answer("relay", 3);
+  EXPECT_THAT(Called(), ElementsAre("n2", "relay", "removed"));
+  List({"n2", "relay", "removed", "new"});
+  EXPECT_THAT(book_.Unknown(), ElementsAre("new"));
+  List({"n2", "relay"});
+  List({"n2", "relay", "removed"});
+  EXPECT_THAT(book_.Unknown(), ElementsAre("removed"));
+}
+
 TEST_F(AddressBookTest, ASeatGetsItsAddressBackWhenTheCloneOfAnotherMemberHasLeftIt) {
   List({"n2", "n3"});
   members_.OnSilent("n2", absl::UnavailableError("it is down"));

@@ -91,6 +91,14 @@ void ContactKeeper::Wish(absl::Time now) {
     const auto found = state_.outsiders.find(endpoint);
     if (found != state_.outsiders.end()) own.wants_added.insert(found->second.summary.node_id);
   }
+  // The list may be older than the removal of a member, so that is not asked back.
+  for (const gossip::Alias& alias : state_.book.aliases()) {
+    const auto found = state_.outsiders.find(alias.endpoint);
+    if (alias.seat != gossip::kInherited || found == state_.outsiders.end()) continue;
+    const gossip::EpochProgress& theirs = found->second.progress;
+    if (!theirs.was_member || theirs.cluster_id != own.cluster_id)
+      own.wants_added.insert(found->second.summary.node_id);
+  }
   // An endpoint that is new may turn out to be the member whose old one has left the list.
   own.wants_removed = unknown.empty() ? state_.book.Unlisted() : std::set<gossip::SeatId>();
 

@@ -1,11 +1,15 @@
 #include "node/rpc/grpc_consistency.h"
 
+#include <cstdint>
 #include <string>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/optional.h"
+#include "base/error_reason.h"
 #include "base/version.h"
 #include "gossip/marks/token.h"
+#include "node/rpc/caller_metadata.h"
 #include "node/service/command_run.h"
 #include "node/service/field_error.h"
 #include "node/wire/wire_values.h"
@@ -15,6 +19,8 @@ namespace {
 
 // gRPC's clients refuse more than 8 KiB of metadata.
 constexpr size_t kTrailerBytesMax = 6 << 10;
+constexpr char kArriveByMetadata[] = "slipstream-arrive-by";
+constexpr absl::string_view kReasonCallLate = "CALL_LATE";
 
 }  // namespace
 
@@ -35,6 +41,18 @@ absl::Status GrpcConsistency::ReadLevel(v1::Level level, Use use, Keys keys) {
   }
   SetLevel(named, use);
   return absl::OkStatus();
+}
+
+absl::Status GrpcConsistency::CheckArrival() const {
+  const absl::string_view text = MetadataOf(call_.context(), kArriveByMetadata);
+  if (text.empty()) return absl::OkStatus();
+  int64_t unix_ms = 0;
+  if (!absl::SimpleAtoi(text, &unix_ms))
+    return InvalidField(kArriveByMetadata, "it is no number of milliseconds");
+  if (service().host->Now() < absl::FromUnixMillis(unix_ms)) return absl::OkStatus();
+  return base::WithReason(
+      absl::UnavailableError("the write has arrived later than its client allows"),
+      kReasonCallLate);
 }
 
 void GrpcConsistency::AddTrailers(const absl::Status& status) const {

@@ -56,6 +56,7 @@ class GrpcConsistency final : private Client, public Consistency {
   absl::Status ReadLevel(v1::Level level, Use use, Keys keys = Keys::kMany);
   template <typename Request>
   absl::Status Read(const Request& request, Use use, Keys keys = Keys::kMany) {
+    if (use == Use::kWrite) SLIP_RETURN_IF_ERROR(CheckArrival());
     if constexpr (requires { request.level(); }) {
       SLIP_RETURN_IF_ERROR(ReadLevel(request.level(), use, keys));
     }
@@ -83,6 +84,9 @@ class GrpcConsistency final : private Client, public Consistency {
   absl::Status Hold(size_t bytes) override {
     return ticket_ == nullptr ? absl::OkStatus() : ticket_->AddBytes(bytes);
   }
+  // A client's kernel delivers what a cut link has held up, and the cancellation only behind it. So
+  // a client that may go on without this call says when. UNAVAILABLE (CALL_LATE) after that.
+  absl::Status CheckArrival() const;
   void Describe(const gossip::Superseded& superseded, v1::Superseded& message) const;
 
   const GrpcServedCall& call_;

@@ -185,6 +185,22 @@ class ReplaceTest(Change, FoundersTestCase):
 
 class ExchangeTest(FoundersTestCase):
 
+  def test_a_new_disk_with_an_outdated_list_neither_wants_nor_awaits_a_removed_member(self):
+    self.change(self.n2, "remove", "n1")
+    n4 = self.start(4, peers=(1, 2, 3))
+    self.change(self.n2, "add", n4.endpoint)
+    self.n2.stop()
+    shutil.rmtree(self.n2.directory)
+    self.n2.start()
+    members = [self.n2, self.n3, n4]
+    wait_for_roles(members, **voters("n2", "n3", "n4"))
+    self.expect(self.n2, "wait", "--converged")
+    self.n1.stop()
+    self.n2.stop()
+    self.n2.start()
+    self.expect(self.n2, "wait", "--converged")
+    wait_for_roles(members, **voters("n2", "n3", "n4"))
+
   def test_all_members_are_exchanged_one_of_them_dead_and_no_write_is_lost(self):
     loads = []
     with contextlib.ExitStack() as stack:

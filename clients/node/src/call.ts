@@ -12,6 +12,10 @@ const FRESH_MS = 1000;
  * would hardly be back in time, and the outcome would then be unknown.
  */
 const LAST_REFUSAL_MS = 500;
+/** A write that another may overtake must arrive within its head start, and within this time. */
+const ARRIVAL_MS_MAX = 5000;
+/** After a write has come late, clocks or the link make such a bound useless for this time. */
+const UNBOUND_MS = 10_000;
 
 /** A read; a write that may be done twice; a write that must not. */
 export type Kind = "read" | "repeatable" | "once";
@@ -26,7 +30,7 @@ interface Visit<T> {
   readonly isFirst: boolean;
   /** Whether it has begun while another was under way. */
   readonly isHedge: boolean;
-  sentAt?: number;
+  sentAt?: number | undefined;
   result?: T;
   error?: unknown;
 }
@@ -36,6 +40,7 @@ export class Call<T> {
   readonly #kind: Kind;
   readonly #attempt: Attempt<T>;
   readonly #limit: Limit;
+  readonly #mayBeOvertaken: boolean;
   readonly #beginBy: number;
   readonly #repeatBy: number;
   readonly #turns: Turns;
@@ -53,7 +58,9 @@ export class Call<T> {
     // An attempt with next to no time would only turn a refusal into an unknown outcome.
     this.#beginBy = performance.now() + timeoutMs * 0.9;
     this.#repeatBy = performance.now() + timeoutMs - Math.min(timeoutMs / 4, LAST_REFUSAL_MS);
-    this.#turns = new Turns(failover.begin(), timeoutMs);
+    const endpoints = failover.begin();
+    this.#turns = new Turns(endpoints, timeoutMs);
+    this.#mayBeOvertaken = kind === "repeatable" && endpoints.length > 1;
   }
 
   /** Rejects with an error of errors.ts, or with the reason of `signal`, which is for reads. */
@@ -67,6 +74,8 @@ export class Call<T> {
         const visit = this.#ready.shift();
         if (!visit) {
           await this.#wait();
+        } else if (visit.error instanceof Failure && visit.error.reason === "CALL_LATE") {
+          this.#unbind(visit, visit.error);
         } else if (!visit.error && visit.sentAt === undefined) {
           const sending = this.#send(visit);
           // So nothing else is sent until the outcome is known.
@@ -136,12 +145,27 @@ export class Call<T> {
     await this.#step(visit);
   }
 
+  /** Has a write sent again that came too late, as this call still waits for it. */
+  #unbind(visit: Visit<T>, failure: Failure): void {
+    this.#failover.unboundUntil = performance.now() + UNBOUND_MS;
+    this.#failures.note(failure);
+    visit.error = visit.sentAt = undefined;
+    this.#ready.push(visit);
+  }
+
+  #limitOfAttempt(): Limit {
+    if (!this.#mayBeOvertaken || performance.now() < this.#failover.unboundUntil) {
+      return this.#limit;
+    }
+    return this.#limit.arrivingWithin(Math.min(this.#turns.headStartMs, ARRIVAL_MS_MAX));
+  }
+
   /** Makes the probe or the attempt. */
   async #step(visit: Visit<T>): Promise<void> {
     const { connection, sentAt } = visit;
     try {
       if (sentAt === undefined) await connection.unary("Wait", {}, this.#limit);
-      else visit.result = await this.#attempt(connection, this.#limit);
+      else visit.result = await this.#attempt(connection, this.#limitOfAttempt());
       connection.answeredAt = performance.now();
     } catch (error) {
       visit.error = error;

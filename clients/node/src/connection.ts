@@ -75,10 +75,26 @@ function cancel(call: grpc.Call): void {
 /** Ends the attempts of one call: at a deadline, or when they are no longer wanted. */
 export class Limit {
   readonly #end: number;
-  readonly #calls = new Set<grpc.Call>();
+  #calls = new Set<grpc.Call>();
+  /** In Unix milliseconds. A node drops a write that reaches it later. */
+  #arriveBy: number | undefined;
 
   constructor(ms: number) {
     this.#end = performance.now() + ms;
+  }
+
+  /** Returns this limit for an attempt that must also reach its node within `ms`. */
+  arrivingWithin(ms: number): Limit {
+    const limit = new Limit(this.leftMs);
+    limit.#calls = this.#calls;
+    limit.#arriveBy = Math.floor(Date.now() + ms);
+    return limit;
+  }
+
+  get metadata(): grpc.Metadata {
+    const metadata = new grpc.Metadata();
+    if (this.#arriveBy) metadata.set("slipstream-arrive-by", String(this.#arriveBy));
+    return metadata;
   }
 
   get leftMs(): number {
@@ -163,6 +179,7 @@ export class Connection {
         requestSerialize,
         responseDeserialize,
         request,
+        limit.metadata,
         { deadline: Date.now() + limit.leftMs },
         (error, response) => {
           if (error) return reject(this.#failureOf(error));
@@ -182,9 +199,13 @@ export class Connection {
     limit = new Limit(Infinity),
   ): Stream<Response<M>> {
     const { path, requestSerialize, responseDeserialize } = METHODS[method];
-    const call = this.#channel.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, {
-      deadline: Date.now() + limit.leftMs,
-    });
+    const call = this.#channel.makeBidiStreamRequest(
+      path,
+      requestSerialize,
+      responseDeserialize,
+      limit.metadata,
+      { deadline: Date.now() + limit.leftMs },
+    );
     limit.guard(call);
     this.#keepalive.guard(call);
     this.hold();

@@ -13,6 +13,8 @@ const RENEWAL_AGE_MS_MIN = 200;
 
 /** The nodes that a client knows, and its connections to them. */
 export class Failover {
+  /** Until then, by performance.now(), writes need not arrive in time. */
+  unboundUntil = 0;
   readonly #endpoints: readonly string[];
   /** An endpoint whose connection was dropped has null. */
   readonly #connections = new Map<string, Connection | null>();

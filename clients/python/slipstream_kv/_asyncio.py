@@ -11,7 +11,7 @@ import grpc
 
 from . import _fork
 from ._errors import Error
-from ._runtime import ChannelClosed, Flag, Target, open_channel
+from ._runtime import ChannelClosed, Flag, Target, metadata, open_channel
 from ._threads import look_up
 
 T = TypeVar("T")
@@ -173,7 +173,7 @@ class _Channel:
   def _begin(self, method: str, request: Any, seconds: float | None) -> Any:
     if not self._takes_calls:
       raise ChannelClosed
-    return self._methods[method](request, timeout=seconds)
+    return self._methods[method](request, timeout=seconds, metadata=metadata.get())
 
 
 class _Stream:

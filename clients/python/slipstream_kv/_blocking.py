@@ -11,7 +11,7 @@ from typing import Any
 import grpc
 
 from . import _fork
-from ._runtime import ChannelClosed, Flag, Target, open_channel
+from ._runtime import ChannelClosed, Flag, Target, metadata, open_channel
 from ._threads import ThreadJobs, Threads, are_greenlets, cancellation, look_up, run
 
 # Only a future can be cancelled, and gRPC starts a thread for it. These methods change nothing, so
@@ -120,7 +120,7 @@ class _Channel:
     _check_job()
     try:
       if self._takes_calls:
-        return method(request, timeout=seconds)
+        return method(request, timeout=seconds, metadata=metadata.get())
     except ValueError:  # So gRPC refuses a call on a closed channel.
       if self._takes_calls:
         raise

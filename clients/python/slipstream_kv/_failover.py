@@ -13,7 +13,7 @@ from ._connections import Connection, Connections
 from ._errors import Error, OutcomeUnknown, Unavailable
 from ._generated import kv_pb2
 from ._route import Route
-from ._runtime import ChannelClosed, Jobs
+from ._runtime import ChannelClosed, Jobs, metadata
 from ._token import SessionToken
 from ._turns import Turns
 
@@ -41,6 +41,10 @@ _IDLE_SECONDS_MAX = 0.01
 # A node may hold a write until shortly before its deadline, and then refuse it. A second refusal
 # would hardly be back in time, and the outcome would then be unknown.
 _LAST_REFUSAL_SECONDS = 0.5
+# A write that another may overtake must arrive within its head start, and within this time.
+_ARRIVAL_SECONDS_MAX = 5
+# After a write has come late, clocks or the link make such a bound useless for this time.
+_UNBOUND_SECONDS = 10
 _FORK_PAUSE_SECONDS = 0.01  # How often a call looks whether a fork is over.
 # How gRPC says that it had no connection to send a call on. Other words only make us more careful.
 _NOT_SENT = "failed to connect to all addresses"
@@ -64,6 +68,7 @@ class Failover:
     self.connections = connections
     self.route = route
     self.token = token
+    self.unbound_until = -math.inf
 
   def call(self, attempt: Attempt[T], effect: Effect, timeout: float) -> Awaitable[T]:
     """Returns what the first successful attempt returns."""
@@ -95,6 +100,7 @@ class _Visit(Generic[T]):
 
   result: T
   sent_at: float | None = None
+  arrive_by: float | None = None  # In Unix seconds. The node drops the attempt after that.
   cause: Exception | None = None  # Why it has failed.
 
   def __init__(self, index: int, connection: Connection | None, *, is_first: bool,
@@ -131,6 +137,8 @@ class _Call(Generic[T]):
       while True:
         if visit is None:
           visit = await self._wait()
+        elif isinstance(visit.cause, Error) and visit.cause.reason == "CALL_LATE":
+          self._unbind(visit, visit.cause)
         elif visit.cause is not None:
           await self._note(visit)
           visit = None
@@ -174,8 +182,17 @@ class _Call(Generic[T]):
     if now >= self._begin_by and not visit.is_first:
       return None
     visit.sent_at = now
+    if (self._effect is Effect.REPEATABLE and self._connections.count > 1
+        and now >= self._failover.unbound_until):
+      visit.arrive_by = time.time() + min(self._turns.head_start, _ARRIVAL_SECONDS_MAX)
     # Without a job, nothing else is sent until the outcome is known.
     return await (self._step(visit) if self._effect is Effect.ONCE else self._start(visit))
+
+  def _unbind(self, visit: _Visit[T], error: Error) -> None:
+    """Has a write sent again that came too late, as this call still waits for it."""
+    self._failover.unbound_until = time.monotonic() + _UNBOUND_SECONDS
+    self._failures.note(error, is_write=False, goes_on=True)
+    visit.cause = visit.sent_at = visit.arrive_by = None
 
   async def _start(self, visit: _Visit[T]) -> _Visit[T] | None:
     """Starts the next step of a visit. Returns the visit if that has ended already."""
@@ -195,8 +212,14 @@ class _Call(Generic[T]):
       left = self._deadline - time.monotonic()
       if visit.sent_at is None:
         await visit.connection.channel.call("Wait", kv_pb2.WaitRequest(), left)
-      else:
+      elif visit.arrive_by is None:
         visit.result = await self._attempt(visit.connection, left)
+      else:
+        outer = metadata.set((("slipstream-arrive-by", str(int(visit.arrive_by * 1000))),))
+        try:
+          visit.result = await self._attempt(visit.connection, left)
+        finally:
+          metadata.reset(outer)
       visit.connection.answered_at = time.monotonic()
     except grpc.RpcError as cause:
       visit.cause = _errors.of(cause, self._connections.endpoints[visit.index])

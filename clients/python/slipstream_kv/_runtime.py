@@ -6,6 +6,7 @@ coroutine runs to its end in one step, without an event loop.
 """
 
 import contextlib
+import contextvars
 import re
 import types
 from collections.abc import Callable, Coroutine, Iterator
@@ -19,6 +20,10 @@ T = TypeVar("T")
 
 # The longest pause before gRPC itself tries a connection again. It adds up to a fifth by chance.
 BACKOFF_SECONDS_MAX = 1
+
+# What each call of a channel sends along.
+metadata: contextvars.ContextVar[tuple[tuple[str, str], ...] | None] = contextvars.ContextVar(
+    "metadata", default=None)
 
 _OPTIONS = (
     # Nodes permit a ping every two seconds, also on an idle connection.
