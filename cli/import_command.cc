@@ -208,9 +208,8 @@ absl::StatusOr<ExitCode> ImportCommand::Store(ByteInput& input, const ReadOption
                  .warnings = MirrorWarnings::Read(client.endpoint(), session)});
   const Interrupt interrupt;
   const absl::Status status = run.Run(interrupt);
-  for (const std::string& remark : (*pairs)->Remarks()) {
+  for (const std::string& remark : (*pairs)->Remarks())
     progress.Say(absl::StrCat("slipctl: ", file_name(), ": ", remark));
-  }
   if (absl::IsCancelled(status) && interrupt.is_noted()) {
     progress.Say(absl::StrCat("slipctl: ", status.message()));
     interrupt.Obey();
@@ -236,9 +235,8 @@ absl::StatusOr<ExitCode> ImportCommand::StoreSessions(ByteInput& input, ReadOpti
                                .warnings = MirrorWarnings::Read(client.endpoint(), session)};
   SLIP_ASSIGN_OR_RETURN(const ImportCounts counts,
                         ImportSessions(**pairs, key_prefix_, run, client, progress));
-  for (const std::string& remark : (*pairs)->Remarks()) {
+  for (const std::string& remark : (*pairs)->Remarks())
     progress.Say(absl::StrCat("slipctl: ", file_name(), ": ", remark));
-  }
   Report(counts, **pairs, absl::Now() - begin, session);
   return ExitCode::kOk;
 }

@@ -43,9 +43,8 @@ using Target = node::ChannelRoute;
 // Returns what to try for `endpoint`, in that order. gRPC 1.51 takes the addresses of a name in the
 // same order each time, so it gets them one by one from the first turn on.
 std::vector<Target> TargetsOf(const std::string& endpoint, size_t turn) {
-  if (IsUnixSocket(endpoint)) return {{.endpoint = endpoint}};
-  const std::vector<std::string> uris =
-      turn == 0 ? std::vector<std::string>() : node::AddressesOf(endpoint);
+  if (turn == 0 || IsUnixSocket(endpoint)) return {{.endpoint = endpoint}};
+  const std::vector<std::string> uris = node::AddressesOf(endpoint);
   if (uris.size() < 2) return {{.endpoint = endpoint}};
   std::vector<Target> targets;
   for (size_t i = 0; i < uris.size(); ++i) {

@@ -1,32 +1,16 @@
 #include "cli/inspect/inspect_backup.h"
 
-#include <algorithm>
-#include <string>
-
-#include "absl/strings/strip.h"
 #include "base/status_macros.h"
 #include "cli/terminal/text.h"
 #include "node/backup/origin_file.h"
 #include "node/files/restored_file.h"
 
 namespace slipstream::cli {
-namespace {
-
-// What is cut off here fails the checksum.
-absl::StatusOr<std::string> ReadWhole(const InspectSource& source) {
-  return source.Read(0, std::min(source.size(), kSealedFileBytesMax));
-}
-
-}  // namespace
 
 absl::StatusOr<InspectReport> InspectOrigin(const InspectSource& source) {
   InspectReport report{.kind = "origin", .file_bytes = source.size()};
-  SLIP_ASSIGN_OR_RETURN(const std::string bytes, ReadWhole(source));
-  const absl::StatusOr<node::OriginFile> file = node::DecodeOriginFile(bytes);
-  if (!file.ok()) {
-    report.AddDamage(0, absl::StripPrefix(file.status().message(), "origin: "));
-    return report;
-  }
+  SLIP_ASSIGN_OR_RETURN(const auto file, DecodeSealed(source, node::DecodeOriginFile, report));
+  if (!file.has_value()) return report;
   report.header = {{"cluster_id", ValueIf(file->cluster_id != 0, InspectId(file->cluster_id))},
                    {"host_name", Escape(file->host_name)},
                    {"endpoint", Escape(file->endpoint)},
@@ -36,12 +20,8 @@ absl::StatusOr<InspectReport> InspectOrigin(const InspectSource& source) {
 
 absl::StatusOr<InspectReport> InspectRestored(const InspectSource& source) {
   InspectReport report{.kind = "restored", .file_bytes = source.size()};
-  SLIP_ASSIGN_OR_RETURN(const std::string bytes, ReadWhole(source));
-  const absl::StatusOr<node::RestoredFile> file = node::DecodeRestoredFile(bytes);
-  if (!file.ok()) {
-    report.AddDamage(0, absl::StripPrefix(file.status().message(), "restored: "));
-    return report;
-  }
+  SLIP_ASSIGN_OR_RETURN(const auto file, DecodeSealed(source, node::DecodeRestoredFile, report));
+  if (!file.has_value()) return report;
   report.header = {{"snapshot_at_ms", file->snapshot_at_ms},
                    {"snapshot_hlc", InspectId(file->snapshot_hlc)},
                    {"restored_at_ms", file->restored_at_ms},

@@ -3,13 +3,10 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "cli/terminal/duration.h"
-#include "cli/terminal/text.h"
 #include "node/files/marks_file.h"
 
 namespace slipstream::cli {
@@ -40,17 +37,8 @@ InspectTable VersionsTable(const std::string& name, const gossip::Token& version
 absl::StatusOr<InspectReport> InspectMarks(const InspectSource& source,
                                            const InspectOptions& options) {
   InspectReport report{.kind = "marks", .file_bytes = source.size()};
-  if (source.size() > kSealedFileBytesMax) {
-    report.AddDamage(kSealedFileBytesMax,
-                     absl::StrCat("longer than ", FormatBytes(kSealedFileBytesMax)));
-    return report;
-  }
-  SLIP_ASSIGN_OR_RETURN(const std::string bytes, source.Read(0, source.size()));
-  const absl::StatusOr<node::MarksFile> file = node::DecodeMarksFile(bytes);
-  if (!file.ok()) {
-    report.AddDamage(0, absl::StripPrefix(file.status().message(), "marks: "));
-    return report;
-  }
+  SLIP_ASSIGN_OR_RETURN(const auto file, DecodeSealed(source, node::DecodeMarksFile, report));
+  if (!file.has_value()) return report;
   report.header = {{"actor", InspectId(file->actor)},
                    {"lsn", file->lsn},
                    {"votes", file->votes},

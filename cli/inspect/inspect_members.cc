@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "cli/inspect/inspect_marks.h"
@@ -69,17 +68,8 @@ std::vector<InspectField> HeaderOf(const node::MembersFile& file) {
 absl::StatusOr<InspectReport> InspectMembers(const InspectSource& source,
                                              const InspectOptions& options) {
   InspectReport report{.kind = "members", .file_bytes = source.size()};
-  if (source.size() > kSealedFileBytesMax) {
-    report.AddDamage(kSealedFileBytesMax,
-                     absl::StrCat("longer than ", FormatBytes(kSealedFileBytesMax)));
-    return report;
-  }
-  SLIP_ASSIGN_OR_RETURN(const std::string bytes, source.Read(0, source.size()));
-  const absl::StatusOr<node::MembersFile> file = node::DecodeMembersFile(bytes);
-  if (!file.ok()) {
-    report.AddDamage(0, absl::StripPrefix(file.status().message(), "members: "));
-    return report;
-  }
+  SLIP_ASSIGN_OR_RETURN(const auto file, DecodeSealed(source, node::DecodeMembersFile, report));
+  if (!file.has_value()) return report;
   report.header = HeaderOf(*file);
   report.tables = {SeatsTable("members", file->epoch.seats, options.limit),
                    SeatsTable("earlier", file->epoch.earlier, options.limit),

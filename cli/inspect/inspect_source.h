@@ -5,9 +5,11 @@
 #ifndef SLIPSTREAM_CLI_INSPECT_INSPECT_SOURCE_H_
 #define SLIPSTREAM_CLI_INSPECT_INSPECT_SOURCE_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -15,6 +17,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "cli/inspect/inspect_report.h"
 
 namespace slipstream::cli {
 
@@ -64,6 +68,20 @@ absl::StatusOr<uint32_t> CrcOf(const InspectSource& source, uint64_t begin, uint
 
 // Returns where the first byte that is not zero stands from `begin` on, size() if there is none.
 absl::StatusOr<uint64_t> FindNonZero(const InspectSource& source, uint64_t begin);
+
+// Decodes a file that is read whole. If it is damaged, returns nothing and says so in `report`.
+template <typename File>
+absl::StatusOr<std::optional<File>> DecodeSealed(const InspectSource& source,
+                                                 absl::StatusOr<File> (*decode)(absl::string_view),
+                                                 InspectReport& report) {
+  // What is cut off here fails the checksum.
+  const auto bytes = source.Read(0, std::min(source.size(), kSealedFileBytesMax));
+  if (!bytes.ok()) return bytes.status();
+  absl::StatusOr<File> file = decode(*bytes);
+  if (file.ok()) return *std::move(file);
+  report.AddDamage(0, absl::StripPrefix(file.status().message(), report.kind + ": "));
+  return std::nullopt;
+}
 
 }  // namespace slipstream::cli
 

@@ -188,12 +188,11 @@ void JudgeFirstRow(const TextHead& head, const DialectHints& hints, Dialect& dia
   if (hints.first_row == FirstRow::kPair) return;
   const Reading reading = Read(SampleOf(head, kSampleLinesMax), dialect, hints.columns);
   const HeadingGuess guess = GuessHeading(reading.pairs);
-  if (reading.has_heading) {
-    // Below a title, the parser then names it.
-    if (reading.fault_count > 0 && !reading.pairs.empty() && reading.pairs[0].second.empty())
-      dialect.first_row = FirstRow::kUnknown;
-    return;
-  }
+  const bool has_title = !reading.pairs.empty() && reading.pairs[0].second.empty();
+  // The parser then names the heading, which it has found further down.
+  if (reading.has_heading && has_title && reading.fault_count > 0)
+    dialect.first_row = FirstRow::kUnknown;
+  if (reading.has_heading) return;
   bool is_title = true;
   for (size_t i = 1; i < std::min(reading.pairs.size(), kTitleLinesMax); ++i) {
     if (guess == HeadingGuess::kSure) break;
