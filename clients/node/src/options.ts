@@ -40,7 +40,9 @@ export function checkOptions(
       if (names[name] === true || Reflect.get(options, name) === undefined) continue;
       const own = ownNameOf(name, names);
       if (own) throw new TypeError(`${call} has no option ${name}: use ${describe(own)}`);
-      warn(`${call} ${name}`, `${call} ignores the option ${name}: it takes ${listOf(names)}`);
+      // Calls that take the same options share a warning, as one may pass them on to the other.
+      const taken = listOf(names);
+      warn(`${name} beside ${taken}`, `${call} ignores the option ${name}: it takes ${taken}`);
     }
   }
   if (surplus.some((argument) => argument !== undefined)) {
