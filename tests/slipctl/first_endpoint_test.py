@@ -24,6 +24,10 @@ KV_METHODS = tuple(cluster.kv.DESCRIPTOR.services_by_name["KvService"].methods_b
 ADMIN_METHODS = tuple(cluster.admin.DESCRIPTOR.services_by_name["AdminService"].methods_by_name)
 
 
+def knows_active_node(node: cluster.Node) -> bool:
+  return any(each.is_active for each in node.report().redis.group_nodes)
+
+
 class FirstEndpointTest(cluster.GrpcTestCase):
 
   def setUp(self):
@@ -37,6 +41,8 @@ class FirstEndpointTest(cluster.GrpcTestCase):
                     "--redis-keys=*=local", "--segment-bytes=4280320")
       node.start()
     cluster.wait_for_votes(self.nodes)
+    harness.wait_until(lambda: all(map(knows_active_node, self.nodes)), cluster.SECONDS_MAX,
+                       "the group has chosen")
     self.sound = ",".join(node.endpoint for node in self.nodes[1:])
     self.tried = set()
 
