@@ -45,6 +45,10 @@ class Operator:
         if match := re.search(pattern, task):
           words = match.groupdict()
           name = words.pop("name", None) or "this node"
+          # A node that has just woken may name a member that was removed meanwhile. Nothing can be
+          # done about that, so the task must go by itself.
+          if name != "this node" and all(each.name != name for each in self._site.machines):
+            continue
           meant[speaker if name == "this node" else self._site.named(name), *words.values()] = words
       deed_count = len(self.deeds)
       for (machine, *_), words in meant.items():
