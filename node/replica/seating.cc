@@ -427,6 +427,9 @@ void Seating::Describe() {
   if (own.is_recovering && !facts.is_removed) unsafe_through_.reset();
   if (seat != nullptr && !own.is_recovering && !unsafe_through_.has_value())
     unsafe_through_ = facts.is_sound || epoch.number == 1 ? 0 : FindUnsafeBound();
+  // The first member to answer may have a clock that is ahead.
+  if (unsafe_through_.value_or(0) > store.engine().last_hlc())
+    unsafe_through_ = std::min(*unsafe_through_, FindUnsafeBound().value_or(*unsafe_through_));
   facts.knows_unsafe_bound = unsafe_through_.has_value();
   refusal_ = gossip::RefusalOf(facts, state_.own_endpoint);
   // The writes that still wait at a removed node may yet reach their level.
@@ -448,8 +451,9 @@ void Seating::Describe() {
 }
 
 // No stable mark is above what a member that is ready has seen, and none rises in this epoch
-// without this node.
+// without this node. That holds for each of them, so the least bound counts.
 absl::optional<base::Hlc> Seating::FindUnsafeBound() const {
+  absl::optional<base::Hlc> least;
   for (const auto& [node_id, peer] : state_.peer_marks.present()) {
     const gossip::EpochProgress theirs = gossip::Believed(state_.peer_marks, peer);
     if (!ShareEpoch(theirs, state_.own) || !theirs.is_ready) continue;
@@ -457,9 +461,9 @@ absl::optional<base::Hlc> Seating::FindUnsafeBound() const {
     for (const gossip::Token* const held : {&peer.heartbeat.heads, &peer.heartbeat.ahead}) {
       for (const base::Version& version : *held) bound = std::max(bound, version.hlc);
     }
-    return bound;
+    least = std::min(bound, least.value_or(bound));
   }
-  return absl::nullopt;
+  return least;
 }
 
 bool Seating::IsChanging(absl::Time now) const {
