@@ -116,8 +116,12 @@ absl::StatusOr<bool> Compactor::Step(Effort effort) {
   SLIP_RETURN_IF_ERROR(log_->status());
   SLIP_RETURN_IF_ERROR(MakeSpare());
   if (!victim_.has_value()) {
-    const absl::optional<SealedSegment> picked = Pick(effort);
-    if (!picked.has_value() && effort == Effort::kForDeletes) return StartAnew();
+    absl::optional<SealedSegment> picked = Pick(effort, Remnants::kAtWorst);
+    // Without the reserve no younger segment is sure to fit, and nothing else would bring it back.
+    const bool has_lost_reserve = log_->is_out_of_space() && log_->room().prepared_bytes == 0;
+    if (!picked.has_value() && has_lost_reserve) picked = Pick(effort, Remnants::kAsCounted);
+    if (!picked.has_value() && (effort == Effort::kForDeletes || has_lost_reserve))
+      return StartAnew();
     if (!picked.has_value()) return false;
     Take(*picked);
   }
@@ -147,12 +151,13 @@ absl::StatusOr<bool> Compactor::Step(Effort effort) {
 }
 
 // Returns the segment to be compacted next, if there is any.
-absl::optional<SealedSegment> Compactor::Pick(Effort effort) const {
+absl::optional<SealedSegment> Compactor::Pick(Effort effort, Remnants remnants) const {
   Usage total;
   absl::optional<SealedSegment> worst;
   double worst_share = 0;
   const bool is_full = effort == Effort::kForDeletes || log_->is_out_of_space();
   const LogRoom room = log_->room();
+  const uint64_t room_bytes = room.rest_bytes + room.prepared_bytes;
   const std::vector<SealedSegment> all = log_->SealedSegments();
   if (IsOldestInTheWay(all, effort)) return all[0];
   if (!all.empty() && HasLapsed(all[0], Age::kOldest) && !IsUntouchable(all[0], Age::kOldest))
@@ -170,8 +175,7 @@ absl::optional<SealedSegment> Compactor::Pick(Effort effort) const {
     const double share =
         usage.ShareOf(is_full ? usage.surely_reclaimable_bytes() : usage.reclaimable_bytes());
     if (!usage.may_shrink || share <= worst_share) continue;
-    if (is_full && !IsSureToFree(segment, age, usage, room.rest_bytes + room.prepared_bytes))
-      continue;
+    if (is_full && !Frees(segment, age, usage, room_bytes, remnants)) continue;
     worst_share = share;
     worst = segment;
   }
@@ -183,7 +187,6 @@ absl::optional<SealedSegment> Compactor::Pick(Effort effort) const {
       remnant_bytes != 0 && total.ShareOf(remnant_bytes) > kRemnantShareMax;
   if (has_many_remnants && worst_share != 1 && !IsUntouchable(all[0], Age::kOldest)) {
     if (!is_full) return all[0];
-    const uint64_t room_bytes = room.rest_bytes + room.prepared_bytes;
     if (!worst.has_value() && FitsAndIsUnlinked(all[0], UsageOf(all[0], Age::kOldest), room_bytes))
       return all[0];
   }
@@ -254,11 +257,11 @@ uint64_t Compactor::CopyBytes(const Usage& usage) const {
 
 // Returns whether `segment` takes more space than copies of what is current in it, which find room
 // in `room_bytes`: on a full disk a copy that ends halfway would be in its own way.
-bool Compactor::IsSureToFree(const SealedSegment& segment, Age age, const Usage& usage,
-                             uint64_t room_bytes) const {
+bool Compactor::Frees(const SealedSegment& segment, Age age, const Usage& usage,
+                      uint64_t room_bytes, Remnants remnants) const {
   if (!MayBeNeeded(segment, age)) return true;
-  // Any dead record may turn out to leave a remnant.
-  if (records_->HasFloor() && age != Age::kOldest && segment.record_bytes > room_bytes)
+  const bool may_leave_remnants = records_->HasFloor() && age != Age::kOldest;
+  if (remnants == Remnants::kAtWorst && may_leave_remnants && segment.record_bytes > room_bytes)
     return false;
   return CopyBytes(usage) + kPageBytes <= usage.bytes &&
          FitsAndIsUnlinked(segment, usage, room_bytes);
@@ -290,7 +293,7 @@ absl::StatusOr<bool> Compactor::StartAnew() {
     const Age age = AgeOf(segment, all);
     const Usage usage = UsageOf(segment, age);
     const bool frees = !IsUntouchable(segment, age) && usage.may_shrink &&
-                       IsSureToFree(segment, age, usage, room_bytes);
+                       Frees(segment, age, usage, room_bytes, Remnants::kAtWorst);
     if (frees) copy_bytes = std::min(copy_bytes, CopyBytes(usage));
   }
   if (copy_bytes == kNone) return false;

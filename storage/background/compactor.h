@@ -124,9 +124,12 @@ class Compactor {
 
  private:
   struct Usage;
+  // What a copy is expected to leave. At worst every dead record turns out to leave a remnant.
+  enum class Remnants { kAtWorst, kAsCounted };
 
   Usage UsageOf(const SealedSegment& segment, Age age) const;
-  absl::optional<SealedSegment> Pick(Effort effort) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::optional<SealedSegment> Pick(Effort effort, Remnants remnants) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool IsOldestInTheWay(const std::vector<SealedSegment>& all, Effort effort) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool HasFailed(const SealedSegment& segment) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
@@ -138,8 +141,8 @@ class Compactor {
   bool IsUntouchable(const SealedSegment& segment, Age age) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   uint64_t CopyBytes(const Usage& usage) const;
-  bool IsSureToFree(const SealedSegment& segment, Age age, const Usage& usage,
-                    uint64_t room_bytes) const;
+  bool Frees(const SealedSegment& segment, Age age, const Usage& usage, uint64_t room_bytes,
+             Remnants remnants) const;
   absl::StatusOr<bool> StartAnew() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status MakeSpare() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void Take(const SealedSegment& segment) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);

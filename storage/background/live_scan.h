@@ -25,7 +25,7 @@
 
 namespace slipstream::storage {
 
-// Not thread-safe. It keeps only the segment that it reads from being dropped.
+// Not thread-safe. It keeps no segment from being dropped.
 class LiveScan final : public RecordScan {
  public:
   // Visits the locations of some current records, from the key_id `first` on. Returns where to go

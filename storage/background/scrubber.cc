@@ -133,7 +133,7 @@ absl::Status Scrubber::CheckHeader(const File& file, const SealedSegment& segmen
       status = absl::DataLossError("the header of another segment");
     }
   } else if (!IsDamage(status)) {
-    return status;
+    return absl::IsCancelled(status) ? absl::OkStatus() : status;  // Dropped meanwhile.
   }
   if (!status.ok()) NoteDamage({.begin = 0, .end = kPageBytes}, status.message());
   return absl::OkStatus();

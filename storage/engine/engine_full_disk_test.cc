@@ -18,6 +18,7 @@
 #include "base/random.h"
 #include "base/status_macros.h"
 #include "base/testing/status_matchers.h"
+#include "base/version.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "storage/engine.h"
@@ -278,6 +279,63 @@ TEST_F(EngineFullDiskTest, TakesAnUrgentPutWhereOthersHaveTheSpaceOfTheReserve) 
 }
 
 // Earlier versions let deletes and halves of copies take the whole reserve.
+TEST_F(EngineFullDiskTest, AScrubberThatRestsInASegmentDoesNotKeepItsSpace) {
+  options_.scrub_step_bytes = kPageBytes;
+  Fill(8, 3000);
+  ASSERT_OK(engine_->Scrub());
+  for (const std::string& key : keys_) ASSERT_OK(Delete(key));
+  ASSERT_OK(Settle(*engine_));
+  const uint64_t used_bytes = fs_.used_bytes();
+  for (ScrubProgress progress; !progress.ended_pass;) {
+    ASSERT_OK_AND_ASSIGN(progress, engine_->Scrub());
+    ASSERT_FALSE(progress.finding.has_value());
+  }
+  EXPECT_EQ(fs_.used_bytes(), used_bytes);
+}
+
+// With a floor, only the copy of the oldest segment is sure to fit into a short one.
+TEST_F(EngineFullDiskTest, GetsItsReserveBackBehindAnOldestSegmentThatStays) {
+  Fill(8, 3000);
+  ASSERT_OK(engine_->RaiseFloor({.hlc = 1, .expiry_horizon_ms = 1}));
+  options_.reserve_segments = 0;
+  Open();
+  // The oldest segment keeps all its keys, and the others a tenth.
+  for (int number = 200; number < static_cast<int>(keys_.size()); ++number) {
+    const std::string key = absl::StrCat("key", number);
+    const Mutation remove{.kind = Mutation::Kind::kDelete, .key = key};
+    if (number % 10 != 0) ASSERT_OK(engine_->Write({remove}, Atomicity::kEach, Noon()));
+  }
+  for (int number = 0; Put({absl::StrCat("later", number)}, 3000).ok();) ++number;
+  options_.reserve_segments = 1;
+  Open();
+  ASSERT_OK(Settle(*engine_));
+  EXPECT_OK(Put({"again"}, 1000));
+}
+
+TEST_F(EngineFullDiskTest, TakesMoreDeletesOfAPeerAtOnceThanItHasRoomFor) {
+  options_.frame_bytes_target = 256 << 10;
+  fs_.set_capacity_bytes(6 * kSegmentBytes + kSegmentBytes / 3);
+  Open();
+  std::vector<Record> records;
+  // Nothing is flushed in between, so compaction finds nothing to gain.
+  for (absl::Status taken; taken.ok();) {
+    const uint64_t number = records.size() + 1;
+    records.push_back({.key = absl::StrCat("key", number),
+                       .value = std::string(300, 'v'),
+                       .version = {number, base::ActorId{7}},
+                       .sequence = number});
+    taken = engine_->Apply({records.back()}, Atomicity::kEach, Noon()).status();
+  }
+  records.pop_back();
+  for (Record& record : records) {
+    record.value.clear();
+    record.tombstone = true;
+    record.version.hlc = record.sequence += records.size();
+  }
+  ASSERT_OK(engine_->Apply(records, Atomicity::kEach, Noon()));
+  EXPECT_EQ(engine_->stats().live_key_count, 0u);
+}
+
 TEST_F(EngineFullDiskTest, GoesOnWhereTheReserveIsGone) {
   Fill(8, 3000);
   options_.reserve_segments = 0;

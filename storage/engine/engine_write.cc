@@ -21,6 +21,7 @@
 #include "storage/engine/engine_impl.h"
 #include "storage/engine/record_batch.h"
 #include "storage/io/caller.h"
+#include "storage/io/disk_full.h"
 #include "storage/io/nonblocking.h"
 
 namespace slipstream::storage {
@@ -532,17 +533,23 @@ absl::StatusOr<WriteResult> EngineImpl::ApplyOffered(const RecordBatch& offered,
   for (const PendingRecord& record : offered.records)
     last_hlc = std::max(last_hlc, record.header.hlc);
   clock_.Observe(last_hlc);
-  const uint64_t part_bytes_max =
+  uint64_t part_bytes_max =
       std::min<uint64_t>(options_.frame_bytes_target, log_->payload_bytes_max());
-  const bool is_whole = atomicity == Atomicity::kAll || offered.payload_bytes <= part_bytes_max;
   WriteResult result;
   for (size_t next = 0; next < offered.records.size();) {
+    const bool is_whole = atomicity == Atomicity::kAll || offered.payload_bytes <= part_bytes_max;
     const RecordBatch part = is_whole ? RecordBatch() : offered.Part(next, part_bytes_max);
     const RecordBatch& batch = is_whole ? offered : part;
+    const absl::StatusOr<Lsn> lsn = ApplyBatch(batch, atomicity, intake, result.applied_count);
+    // Fewer deletes may fit, and those make room for the others.
+    if (IsDiskFull(lsn.status()) && atomicity == Atomicity::kEach && batch.counts_as_delete() &&
+        batch.records.size() > 1) {
+      part_bytes_max = batch.payload_bytes / 2;
+      continue;
+    }
+    SLIP_RETURN_IF_ERROR(lsn.status());
     next += batch.records.size();
-    SLIP_ASSIGN_OR_RETURN(const Lsn lsn,
-                          ApplyBatch(batch, atomicity, intake, result.applied_count));
-    if (lsn != 0) result.lsn = lsn;
+    if (*lsn != 0) result.lsn = *lsn;
   }
   return result;
 }

@@ -45,7 +45,11 @@ class MemoryFile : public File {
         io_path_(std::move(io_path)) {
     ++fs_->open_file_count_;
   }
-  ~MemoryFile() override { --fs_->open_file_count_; }
+  ~MemoryFile() override {
+    --fs_->open_file_count_;
+    absl::MutexLock lock(&fs_->mutex_);
+    if (life_ == fs_->life_) fs_->open_inodes_.erase(fs_->open_inodes_.find(inode_.get()));
+  }
   MemoryFile(const MemoryFile&) = delete;
   MemoryFile& operator=(const MemoryFile&) = delete;
 

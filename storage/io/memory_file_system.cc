@@ -119,6 +119,7 @@ absl::StatusOr<std::unique_ptr<File>> MemoryFileSystem::OpenFile(absl::string_vi
   }
   if (inode == nullptr) return absl::NotFoundError(absl::StrFormat("open %s: no such file", path));
   std::erase_if(inode->unsynced, [](const auto& item) { return item.second.doomed; });
+  open_inodes_.insert(inode.get());
   return std::make_unique<MemoryFile>(this, std::string(path), std::move(inode), life_,
                                       std::move(io_path));
 }
@@ -209,7 +210,6 @@ absl::Status MemoryFileSystem::Link(absl::string_view from, absl::string_view to
   if (refuses_links_) {
     return absl::FailedPreconditionError(absl::StrFormat("link %s: another file system", from));
   }
-  ++inode->link_count;
   DirectoryOperation operation{.added = std::string(NameOf(to)), .inode = std::move(inode)};
   Apply(operation, directory->names);
   directory->unsynced.push_back(std::move(operation));
@@ -321,16 +321,16 @@ void MemoryFileSystem::Apply(const DirectoryOperation& operation, Names& names) 
 }
 
 uint64_t MemoryFileSystem::UsedBytes() const {
-  uint64_t used = 0;
-  std::vector<const Inode*> linked;  // Those with more names than one, once each.
+  std::vector<const Inode*> inodes(open_inodes_.begin(), open_inodes_.end());
   for (const auto& [path, directory] : directories_) {
-    for (const auto& [name, inode] : directory.names) {
-      const bool counted = std::find(linked.begin(), linked.end(), inode.get()) != linked.end();
-      if (counted) continue;
-      if (inode->link_count > 1) linked.push_back(inode.get());
-      used += copies_on_write_ ? (inode->durable.size() + inode->unsynced.size()) * kSectorBytes
-                               : inode->bytes;
-    }
+    for (const auto& [name, inode] : directory.names) inodes.push_back(inode.get());
+  }
+  std::sort(inodes.begin(), inodes.end());
+  inodes.erase(std::unique(inodes.begin(), inodes.end()), inodes.end());
+  uint64_t used = 0;
+  for (const Inode* const inode : inodes) {
+    used += copies_on_write_ ? (inode->durable.size() + inode->unsynced.size()) * kSectorBytes
+                             : inode->bytes;
   }
   return used;
 }
@@ -375,6 +375,7 @@ void MemoryFileSystem::EndLife(absl::FunctionRef<Fate()> fate,
     directory.names = directory.durable;
   }
   locks_.clear();
+  open_inodes_.clear();
   ++life_;
 }
 

@@ -103,7 +103,8 @@ class MemoryFileSystem : public FileSystem {
   uint64_t call_count() const;
   uint64_t call_count(Operation operation) const;
 
-  // Refuses, with DISK_FULL, writes that would make the files longer than this in sum.
+  // Refuses, with DISK_FULL, writes that would make the files longer than this in sum. A file
+  // that was removed counts for as long as it is open.
   void set_capacity_bytes(uint64_t bytes);
   // As on a file system that copies on write: zeros take no space, and whatever is written over
   // them, or over anything else, does, until what was there before is gone with a sync.
@@ -144,7 +145,6 @@ class MemoryFileSystem : public FileSystem {
   struct Inode {
     uint64_t durable_bytes = 0;
     uint64_t bytes = 0;
-    uint64_t link_count = 1;             // Names that were ever given to it.
     std::map<uint64_t, Sector> durable;  // By index; absent: zeros.
     std::map<uint64_t, UnsyncedSector> unsynced;
     std::set<uint64_t> lost;
@@ -204,6 +204,7 @@ class MemoryFileSystem : public FileSystem {
   bool copies_on_write_ ABSL_GUARDED_BY(mutex_) = false;
   uint64_t open_files_max_ ABSL_GUARDED_BY(mutex_) = UINT64_MAX;
   std::atomic<uint64_t> open_file_count_{0};
+  std::multiset<const Inode*> open_inodes_ ABSL_GUARDED_BY(mutex_);  // Of this life.
   size_t write_queue_depth_ ABSL_GUARDED_BY(mutex_) = 1;
   uint64_t life_ ABSL_GUARDED_BY(mutex_) = 0;  // Handles of another life are dead.
 };

@@ -224,12 +224,14 @@ TEST_F(MemoryFileSystemTest, WhatAFailedSyncDroppedIsGoneThoughTheNextSucceeds) 
 }
 
 TEST_F(MemoryFileSystemTest, CapacityIsKept) {
-  const std::unique_ptr<File> file = Create("/d/f");
+  std::unique_ptr<File> file = Create("/d/f");
   fs_.set_capacity_bytes(1000);
   EXPECT_OK(file->Write(0, std::string(1000, 'x')));
   EXPECT_THAT(file->Write(1000, "x"), StatusIs(absl::StatusCode::kResourceExhausted));
   EXPECT_OK(file->Write(500, "still fits"));
   ASSERT_OK(fs_.Remove("/d/f"));
+  EXPECT_EQ(fs_.used_bytes(), 1000u) << "it is still open";
+  file.reset();
   EXPECT_EQ(fs_.used_bytes(), 0u);
 }
 

@@ -108,8 +108,8 @@ class Log {
   // EnsureRoom.
   absl::Status StartNextSegment(uint64_t payload_bytes)
       ABSL_LOCKS_EXCLUDED(flush_mutex_, prepare_mutex_, mutex_);
-  // Returns the file of a segment in use, for reading, which the log must outlive; null if the
-  // segment was dropped. It is opened when it is read: then that may fail with RESOURCE_EXHAUSTED.
+  // Returns the file of a segment in use, else null. The log must outlive it. It is opened when it
+  // is read, which may fail with RESOURCE_EXHAUSTED, and is CANCELLED once the segment is dropped.
   std::shared_ptr<const File> FindFile(uint64_t segment_number) const;
   // Closes some files that are open only to be read again: the process has no descriptor left.
   void GiveUpDescriptors() { used_.GiveUpDescriptors(); }

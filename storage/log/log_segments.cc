@@ -21,8 +21,7 @@ bool IsInASnapshot(const File& file) { return file.LinkCount().value_or(0) != 1;
 }  // namespace
 
 std::shared_ptr<const File> Log::FindFile(uint64_t segment_number) const {
-  std::shared_ptr<LogSegment> segment = used_.Find(segment_number);
-  return segment == nullptr ? nullptr : used_.OpenedWhenRead(std::move(segment));
+  return used_.Find(segment_number) == nullptr ? nullptr : used_.WhileUsed(segment_number);
 }
 
 absl::optional<SealedSegment> Log::OpenSegment() const {

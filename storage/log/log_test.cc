@@ -225,7 +225,7 @@ TEST_F(LogTest, SegmentsAreSealedWhenTheNextIsInUse) {
   EXPECT_EQ(sealed[1].link.last_lsn, 6u);
 }
 
-TEST_F(LogTest, DroppedSegmentIsGoneButForTheReadsThatHoldIt) {
+TEST_F(LogTest, DroppedSegmentIsGoneButForACutThatHoldsIt) {
   ASSERT_OK(log_->EnsureRoom(kPageBytes - kFrameHeaderBytes));
   Append(kValueOfAPage);
   const Location first = location_;
@@ -236,6 +236,7 @@ TEST_F(LogTest, DroppedSegmentIsGoneButForTheReadsThatHoldIt) {
   ASSERT_OK(log_->Flush(Log::Mode::kSync));
   const uint64_t log_bytes = log_->stats().log_bytes;
   const std::shared_ptr<const File> file = log_->FindFile(1);
+  ASSERT_OK_AND_ASSIGN(const LogCut cut, log_->Cut());
   ASSERT_OK(log_->DropSegment(1));
   EXPECT_TRUE(log_->SealedSegments().empty());
   EXPECT_EQ(log_->stats().log_bytes, log_bytes - 16384u);
@@ -243,7 +244,9 @@ TEST_F(LogTest, DroppedSegmentIsGoneButForTheReadsThatHoldIt) {
   EXPECT_THAT(log_->Read(first, 100), StatusIs(absl::StatusCode::kNotFound));
   EXPECT_FALSE(fs_.Open("/d/0000000000000001.log", OpenMode::kRead).ok());
   AlignedBuffer page(kPageBytes);
-  EXPECT_OK(file->Read(kPageBytes, kPageBytes, page.data()));
+  EXPECT_OK(cut.segments[0].file->Read(kPageBytes, kPageBytes, page.data()));
+  EXPECT_THAT(file->Read(kPageBytes, kPageBytes, page.data()),
+              StatusIs(absl::StatusCode::kCancelled));
 }
 
 TEST_F(LogTest, AnIdleLogKeepsWhatALargeTransactionIsAboutToUse) {

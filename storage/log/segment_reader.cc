@@ -33,7 +33,11 @@ SegmentReader::SegmentReader(std::shared_ptr<const File> file, const SealedSegme
 
 absl::StatusOr<const LocatedRecord*> SegmentReader::Current() {
   while (next_ == records_.size() && offset_ < segment_.link.end_offset) {
-    if (const absl::Status status = ReadFrame(); !status.ok()) {
+    const absl::Status status = ReadFrame();
+    if (absl::IsCancelled(status)) {  // What was current in it has moved.
+      offset_ = segment_.link.end_offset;
+      resumes_ = true;
+    } else if (!status.ok()) {
       return absl::Status(status.code(),
                           absl::StrFormat("segment %d offset %d: %s", segment_.link.number, offset_,
                                           std::string(status.message())));

@@ -32,7 +32,7 @@ struct LocatedRecord {
 // Not thread-safe. Holds a MiB, or one frame if that is larger.
 class SegmentReader {
  public:
-  // Stands at the first record. The segment may be dropped meanwhile: `file` is kept.
+  // Stands at the first record. If the segment is dropped meanwhile, the reader ends early.
   SegmentReader(std::shared_ptr<const File> file, const SealedSegment& segment);
 
   // Returns the record at the reader's place, reading on if need be; nullptr at the end. Records

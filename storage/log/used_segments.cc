@@ -1,6 +1,7 @@
 #include "storage/log/used_segments.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/check.h"
@@ -18,19 +19,20 @@ absl::Status OnlyRead() { return absl::FailedPreconditionError("a full segment i
 // The file of a segment, opened whenever it is read.
 class FileOpenedWhenRead : public File {
  public:
-  FileOpenedWhenRead(const UsedSegments* segments, std::shared_ptr<LogSegment> segment)
-      : segments_(segments), segment_(std::move(segment)) {}
+  using Opener = std::function<absl::StatusOr<std::shared_ptr<File>>()>;
+
+  explicit FileOpenedWhenRead(Opener open) : open_(std::move(open)) {}
 
   absl::Status Read(uint64_t offset, size_t count, char* destination) const override {
-    SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, segments_->Open(segment_));
+    SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, open_());
     return file->Read(offset, count, destination);
   }
   absl::StatusOr<uint64_t> Size() const override {
-    SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, segments_->Open(segment_));
+    SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, open_());
     return file->Size();
   }
   absl::StatusOr<uint64_t> LinkCount() const override {
-    SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, segments_->Open(segment_));
+    SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, open_());
     return file->LinkCount();
   }
   absl::Status Write(uint64_t, absl::string_view) override { return OnlyRead(); }
@@ -39,8 +41,7 @@ class FileOpenedWhenRead : public File {
   IoPath io_path() const override { return {.why_buffered = "not known before it is open"}; }
 
  private:
-  const UsedSegments* const segments_;
-  const std::shared_ptr<LogSegment> segment_;
+  const Opener open_;
 };
 
 // Returns the file if it is open, be it only for another reader's sake; else null.
@@ -163,7 +164,17 @@ absl::StatusOr<std::shared_ptr<File>> UsedSegments::Open(
 
 std::shared_ptr<const File> UsedSegments::OpenedWhenRead(
     std::shared_ptr<LogSegment> segment) const {
-  return std::make_shared<FileOpenedWhenRead>(this, std::move(segment));
+  return std::make_shared<FileOpenedWhenRead>(
+      [this, segment = std::move(segment)] { return Open(segment); });
+}
+
+std::shared_ptr<const File> UsedSegments::WhileUsed(uint64_t number) const {
+  return std::make_shared<FileOpenedWhenRead>(
+      [this, number]() -> absl::StatusOr<std::shared_ptr<File>> {
+        const std::shared_ptr<LogSegment> segment = Find(number);
+        if (segment == nullptr) return absl::CancelledError("the segment was dropped");
+        return Open(segment);
+      });
 }
 
 bool UsedSegments::IsAlone(const std::shared_ptr<LogSegment>& segment) {

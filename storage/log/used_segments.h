@@ -63,6 +63,8 @@ class UsedSegments {
       ABSL_LOCKS_EXCLUDED(mutex_);
   // Returns the same as a file that is opened whenever it is read: reading may fail as Open does.
   std::shared_ptr<const File> OpenedWhenRead(std::shared_ptr<LogSegment> segment) const;
+  // The same, but it does not keep the segment: once that is taken out, reading is CANCELLED.
+  std::shared_ptr<const File> WhileUsed(uint64_t number) const;
   // Returns whether nobody but the caller has `segment`, which was taken out, or its file.
   static bool IsAlone(const std::shared_ptr<LogSegment>& segment);
   // Keeps the file of a segment that was taken out open for those who have it, so that it needs no
