@@ -16,6 +16,7 @@
 #include "absl/types/optional.h"
 #include "base/status_macros.h"
 #include "gossip/contact.h"
+#include "gossip/marks/disk_state.h"
 #include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/peer_marks.h"
@@ -116,6 +117,11 @@ absl::optional<Epoch> Upgrade(const Outlook& outlook) {
   return Following(outlook.epoch);
 }
 
+bool HasBadDisk(const Outlook& outlook, const Seat& seat) {
+  const absl::optional<Candidate> holder = outlook.Holder(seat);
+  return holder.has_value() && holder->progress.disk != DiskState::kSound;
+}
+
 // Makes voters of those that have filled. Who is unwanted goes with that, as a new voter does not
 // know that the list has ever named it, and would spoil the majority.
 absl::optional<Epoch> Promotion(const Outlook& outlook) {
@@ -124,9 +130,9 @@ absl::optional<Epoch> Promotion(const Outlook& outlook) {
   Epoch next = Removed(outlook.epoch, Unwanted(outlook), reachable);
   bool promotes = false;
   for (Seat& seat : next.seats) {
-    // Its wishes are of this epoch once it is ready.
+    // Its wishes are of this epoch once it is ready. With a bad disk it may never be.
     if (seat.role == MemberRole::kVoter && reachable.contains(seat.node_id) &&
-        !ready.contains(seat.node_id))
+        !ready.contains(seat.node_id) && !HasBadDisk(outlook, seat))
       return absl::nullopt;
     const bool is_joining = seat.role == MemberRole::kJoining;
     if ((!is_joining && !seat.may_merge) || !ready.contains(seat.node_id)) continue;

@@ -22,6 +22,7 @@
 #include "node/messages/peer_messages.h"
 #include "node/replica/epoch_view.h"
 #include "node/replica/replica.h"
+#include "node/store/disk_watch.h"
 #include "node/testing/replica_cluster.h"
 #include "storage/entry.h"
 #include "storage/io/memory_file_system.h"
@@ -110,6 +111,33 @@ TEST_F(EpochsTest, AnAddedNodeBecomesAVoterOnlyWhenItHasAllKeys) {
   EXPECT_OK(PutAt(0, "three of four", Level::kQuorum));
   cluster_.Kill(2);
   EXPECT_THAT(PutAt(0, "two of four", Level::kQuorum), HasReason(gossip::kReasonOutcomeUnknown));
+}
+
+TEST_F(EpochsTest, ANewcomerWaitsForAVoterThatCatchesUpButNotForAFullOne) {
+  const size_t added = StartNew();
+  KeepFromCatchingUp(2);
+  ASSERT_OK(Add(0, added));
+  cluster_.Run(absl::Seconds(30));
+  EXPECT_EQ(MembersOf(0), "name0 name1 name2 name3(joining)");
+
+  cluster_.at(2).store().disk().Look(DiskWatch::Space::kNone);
+  cluster_.Run(absl::Seconds(30));
+  EXPECT_EQ(MembersOf(0), kFour);
+  EXPECT_OK(PutAt(added, "k", Level::kQuorum));
+}
+
+TEST_F(EpochsTest, ANewcomerConfirmsItsWritesBesideAMemberThatHasWrittenAhead) {
+  cluster_.Kill(0);
+  cluster_.Isolate(0, true);
+  cluster_.SetClock(0, absl::Hours(2));
+  cluster_.Start(0);
+  cluster_.Put(0, "ahead", "v");
+  cluster_.Isolate(0, false);
+  Rest();
+  const size_t added = StartNew();
+  ASSERT_OK(Add(1, added));
+  cluster_.Run(absl::Seconds(30));
+  EXPECT_OK(PutAt(added, "k", Level::kQuorum));
 }
 
 TEST_F(EpochsTest, ANodeJoinsByItselfWhileAMemberIsDead) {
