@@ -60,8 +60,9 @@ absl::StatusOr<storage::WriteResult> FillOver(storage::Engine& engine,
   return engine.Fill(records, now);
 }
 
-// Whether `store` lacks `record`, and no quarantine explains that.
+// Whether `store` lacks `record`, and neither its horizon nor a quarantine explains that.
 bool LacksWithoutCause(ReplicaStore& store, const storage::Record& record) {
+  if (store.engine().floor().Forgets(record.version.hlc, record.expires_at_ms)) return false;
   const base::KeyId key_id = base::KeyIdOf(record.key);
   if (store.VersionOf(key_id) >= record.version || !store.quarantine().Check(record.key, {}).ok())
     return false;

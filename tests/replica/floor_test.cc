@@ -287,6 +287,24 @@ TEST_F(FloorTest, ARepairThatBringsAnExpiredPutLeavesNoOlderValue) {
   EXPECT_EQ(cluster_.Get(2, "first"), absl::nullopt);
 }
 
+TEST_F(FloorTest, APutThatOnlyThisNodeHasForgottenIsNoFault) {
+  Rest();
+  cluster_.Delete(0, "so that the floor rises");
+  Collect();
+  ReplicaStore& store = cluster_.at(2).store();
+  ASSERT_OK_AND_ASSIGN(storage::Record lasting,
+                       store.engine().GetRecord(base::KeyIdOf("first"), nullptr));
+  lasting.key = "lasting";
+  storage::Record forgotten = lasting;
+  forgotten.key = "forgotten";
+  forgotten.expires_at_ms = store.engine().floor().expiry_horizon_ms;
+  Scope scope = store.scope();
+  scope.floor = FloorOf(2);
+  ASSERT_OK(store.Apply({forgotten, lasting}, storage::Atomicity::kEach, cluster_.now(), scope));
+  ASSERT_EQ(store.faults().report().count, 1);
+  EXPECT_EQ(store.faults().report().latest[0].key, "lasting");
+}
+
 TEST_F(FloorTest, AnOldDiskWithoutItsEpochResurrectsNothing) {
   PutDoomed();
   std::unique_ptr<storage::MemoryFileSystem> old = cluster_.disk(2).Clone();
