@@ -244,7 +244,7 @@ void Edge::FollowPairing(const MirroredPrefix& mirrored) {
           ParsePairing(read->front().value_or(KeyContent()).value).value_or(Pairing());
       const Coverage coverage = CoverageOf(mirrored.direction, absl::make_optional(pairing));
       SetGaps(mirrored, *GapsOf(coverage, mirrored.range()), GapCause::kNotCopied);
-      own_side_->SetHold(mirrored.range(), {kNoHold, pairing.copied_hlc, pairing.anchor.keeps});
+      own_side_->SetHold(mirrored.range(), {kNoHold, pairing.copied_hlc, pairing.may_keep()});
     }
     callbacks_->After(kPairingLookPeriod, [this, &mirrored] { FollowPairing(mirrored); });
   };

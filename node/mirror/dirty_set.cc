@@ -62,6 +62,14 @@ const DirtySet::Entry* DirtySet::oldest() const {
   return queue_.empty() ? nullptr : &queue_.front();
 }
 
+std::set<std::string> DirtySet::DueKeys() const {
+  std::set<std::string> keys;
+  for (const Entry& entry : queue_) {
+    if (!entry.copy_write.has_value()) keys.insert(entry.key);
+  }
+  return keys;
+}
+
 void DirtySet::NoteSearchBegins() {
   is_incomplete_ = false;
   unsearched_.reset();

@@ -8,6 +8,7 @@
 #include <deque>
 #include <list>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -53,6 +54,8 @@ class DirtySet {
   // The next two include the batch. Null if there is no key.
   const Entry* oldest() const;
   size_t size() const { return queue_.size() + batch_.size(); }
+  // The keys that a later batch is sure to read: no echo takes them out.
+  std::set<std::string> DueKeys() const;
   uint64_t added_count() const { return added_count_; }
   // Whether a comparison may add more, and still leave room for the watches.
   bool has_room() const { return bytes_ <= bytes_max_ / 2; }

@@ -42,6 +42,10 @@ class FollowerTest : public testing::Test, MirrorHost, Executor {
     return key;
   }
 
+  uint64_t GenerationAtHub() const {
+    return ParseAnchor(hub_.Get(AnchorKeyOf("up/")).value().value).value().generation.count;
+  }
+
   void Pass(absl::Duration duration) {
     const absl::Time end = now_ + duration;
     while (!tasks_.empty() && tasks_.begin()->first <= end) {
@@ -57,6 +61,7 @@ class FollowerTest : public testing::Test, MirrorHost, Executor {
   MemoryKeys edge_;
   MemoryKeys hub_;
   std::vector<EdgeSide::Writes::Write> written_;
+  std::map<std::string, base::Hlc> tombstones_;
   MirrorSide::Reply<MirrorSide::News> watcher_;
   size_t digest_count_ = 0;  // The ranges that the hub has hashed.
   int sync_count_ = 0;
@@ -72,6 +77,11 @@ class FollowerTest : public testing::Test, MirrorHost, Executor {
     void Watch(const storage::ListRange& range, Reply<News> reply) override {
       test_.watcher_ = reply;
       MemorySide::Watch(range, reply);
+    }
+    void ReadRecords(std::vector<std::string> keys, Reply<std::vector<KeyRecord>> reply) override {
+      const auto found = test_.tombstones_.find(keys[0]);
+      if (found == test_.tombstones_.end()) return MemorySide::ReadRecords(std::move(keys), reply);
+      reply(std::vector{KeyRecord{.state = KeyRecord::State::kDeleted, .hlc = found->second}});
     }
     void Write(Batch batch, Reply<Written> reply) override {
       ++test_.sync_count_;
@@ -127,6 +137,15 @@ TEST_F(FollowerTest, StoresItsProgressTwoIntervalsAfterTheLastBatch) {
   const Pairing stored = ParsePairing(edge_.Get(PairingKeyOf("up/")).value().value).value();
   EXPECT_TRUE(stored.is_confirmed);
   EXPECT_EQ(stored.copied_hlc, written_.back().hlc);
+}
+
+TEST_F(FollowerTest, TakesAGenerationForAWriteThatTheHubDoesNotNeed) {
+  Pass(absl::Seconds(5));
+  const uint64_t before = GenerationAtHub();
+  const base::Hlc hlc = tombstones_["up/unsent"] = base::HlcFromTime(now_);
+  watcher_(MirrorSide::News{.changes = {{"up/unsent", {hlc}}}, .moment = hlc});
+  Pass(absl::Seconds(5));
+  EXPECT_EQ(GenerationAtHub(), before + 1);
 }
 
 TEST_F(FollowerTest, NoticesBeforeThenThatTheHubHasLostTheLastBatch) {

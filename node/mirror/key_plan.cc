@@ -91,11 +91,9 @@ Deed Overrule(const KeySides& key, const PlanTerms& terms) {
 }
 
 // The edge has held the hub's value, so its own record wins. But a value that was fetched to a
-// disk that was in use may have been put over unseen, as by a till that counts too low.
-Deed Succeed(const KeySides& key) {
-  return key.may_be_unseen && key.at_edge.state == State::kStored ? Deed::kOverrule
-                                                                  : Deed::kNothing;
-}
+// disk that was in use may have been put over unseen, as by a till that counts too low. A tombstone
+// may be the end of such a put.
+Deed Succeed(const KeySides& key) { return key.may_be_unseen ? Deed::kOverrule : Deed::kNothing; }
 
 Deed PlanEdgeOnly(const KeySides& key, const PlanTerms& terms) {
   if (key.is_edge_noted && key.is_fetched) return Deed::kDrop;

@@ -107,15 +107,17 @@ TEST(KeyPlanTest, AStopTakesTheValueOfTheHubOverACleanRecordButDeletesNothing) {
   EXPECT_EQ(PlanKey({.at_edge = Both(State::kStored).at_edge}, terms), Deed::kNothing);
 }
 
-TEST(KeyPlanTest, AValueThatWasFetchedToAUsedDiskIsSetAsideBeforeAPutReplacesIt) {
+TEST(KeyPlanTest, AValueThatWasFetchedToAUsedDiskIsSetAsideBeforeAWriteReplacesIt) {
   PlanTerms terms = TermsOf(Way::kMerge);
   for (const ResumeSide side : {ResumeSide::kNone, ResumeSide::kEdgeOnly}) {
     terms.side = side;
-    KeySides key = Both(State::kStored);
-    key.is_hub_noted = key.may_be_unseen = true;
-    EXPECT_EQ(PlanKey(key, terms), Deed::kOverrule);
-    key.may_be_unseen = false;
-    EXPECT_EQ(PlanKey(key, terms), Deed::kNothing);
+    for (const State state : {State::kStored, State::kDeleted}) {
+      KeySides key = Both(state);
+      key.is_hub_noted = key.may_be_unseen = true;
+      EXPECT_EQ(PlanKey(key, terms), Deed::kOverrule);
+      key.may_be_unseen = false;
+      EXPECT_EQ(PlanKey(key, terms), Deed::kNothing);
+    }
   }
 }
 

@@ -123,6 +123,7 @@ void Mirror::Recall(const absl::StatusOr<std::vector<MaybeContent>>& read) {
   WatchEdge();
   if (mirrored().uploads()) {
     state_.keeps = pairing.anchor.keeps;
+    state_.may_keep = pairing.may_keep();
     state_.copied = pairing.copied_hlc;
     if (pairing.anchor.keeps) state_.proved = pairing.copied_hlc;
     // A pairing of version 0.4.0 has only the time.
@@ -174,9 +175,9 @@ void Mirror::Tick() {
 void Mirror::SetHold() {
   if (state_.hub_time.has_value()) edge_->LimitExpiry(*state_.hub_time);
   if (!mirrored().uploads()) return;
-  edge_->SetHold(
-      mirrored().range(),
-      {.tombstones_after = state_.proved, .values_after = state_.copied, .is_firm = state_.keeps});
+  edge_->SetHold(mirrored().range(), {.tombstones_after = state_.proved,
+                                      .values_after = state_.copied,
+                                      .is_firm = state_.may_keep});
 }
 
 void Mirror::OnRunEnded(const absl::Status& status) {

@@ -107,6 +107,7 @@ void MirrorRun::ReadStart() {
     start_.pairing->is_confirmed = true;
   const Pairing own = IsPaired(start_) ? *start_.pairing : Pairing();
   state_.keeps = mirrored_.uploads() && (start_.anchor.keeps || own.anchor.keeps);
+  state_.may_keep = state_.keeps;
   // The hub's history may be long, and its root decides nothing.
   if (own.anchor.keeps && own.anchor.generation != Generation() && !own.is_suspect)
     return StartUpload();

@@ -150,8 +150,9 @@ struct MirrorState {
   MirrorStage stage = MirrorStage::kCopying;  // As in its pairing, or ahead of that.
   absl::optional<Pairing> last_pairing = {};  // As this process has last read or stored it.
 
-  // The rest is of an upload. The first four are as in its pairing, or ahead of that.
+  // The rest is of an upload. The first five are as in its pairing, or ahead of that.
   bool keeps = false;
+  bool may_keep = true;
   base::Hlc copied = 0;
   bool is_suspect = false;
   base::Hlc resumed = 0;

@@ -20,6 +20,7 @@ Search::Search(MirrorState* state, const MirrorSides& sides, DirtySet* dirty,
 void Search::Compare(const MirrorRoots& roots) {
   const storage::ListRange range = state_.options.mirrored.range();
   has_missed_damage_ = roots.hub_has_damage;
+  due_ = dirty_.DueKeys();
   comparison_.emplace(sides_, state_.options.comparison, range, roots);
   AddDamagedKeys();
   EndStep();
@@ -53,7 +54,9 @@ bool Search::has_caught_up() const {
 void Search::CompareOn() {
   comparison_->Step([this](std::vector<std::string> keys) {
     const absl::Time now = state_.host.Now();
-    for (std::string& key : keys) dirty_.AddFound(std::move(key), now);
+    for (std::string& key : keys) {
+      if (!due_.contains(key)) dirty_.AddFound(std::move(key), now);
+    }
     EndStep();
   });
 }
@@ -90,7 +93,10 @@ void Search::AddDamagedKeys() {
 }
 
 void Search::EndStep() {
-  if (comparison_.has_value() && comparison_->is_done()) comparison_.reset();
+  if (comparison_.has_value() && comparison_->is_done()) {
+    comparison_.reset();
+    due_.clear();
+  }
   found_count_ = dirty_.added_count();
   is_stepping_ = false;
   on_step_();

@@ -7,6 +7,8 @@
 #define SLIPSTREAM_NODE_MIRROR_SEARCH_H_
 
 #include <cstdint>
+#include <set>
+#include <string>
 
 #include "absl/types/optional.h"
 #include "node/mirror/comparison.h"
@@ -47,6 +49,8 @@ class Search {
   DirtySet& dirty_;
   const Executor::Task on_step_;
   absl::optional<Comparison> comparison_;
+  // These were dirty when it began. To add one again that a batch has taken would read it twice.
+  std::set<std::string> due_;
   absl::optional<ValueCheck> check_;
   uint64_t found_count_;  // All that it has found has a lower number in the set.
   bool is_stepping_ = false;

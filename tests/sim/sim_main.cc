@@ -12,7 +12,7 @@
 //   sim_main --wide ...           runs of 7 to 10 nodes, which take turns at gossip
 //
 // Exits with 1 if one fails, after printing the promise that it broke and the end of its trace, and
-// with 2 if an argument is wrong.
+// with 2 if an argument is wrong. With SLIPSTREAM_WHOLE_TRACE set, it prints all of that trace.
 #include <cstdint>
 #include <cstdio>
 #include <ctime>

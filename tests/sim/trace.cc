@@ -1,5 +1,6 @@
 #include "tests/sim/trace.h"
 
+#include <cstdlib>
 #include <utility>
 
 #include "absl/strings/str_format.h"
@@ -15,7 +16,8 @@ void Trace::Add(TraceEvent event) {
   Mix(event.b);
   Mix(event.text);
   tail_.push_back({.time = scheduler_->now(), .event = std::move(event)});
-  if (tail_.size() > kTailEvents) tail_.pop_front();
+  static const bool keeps_all = std::getenv("SLIPSTREAM_WHOLE_TRACE") != nullptr;
+  if (tail_.size() > kTailEvents && !keeps_all) tail_.pop_front();
 }
 
 std::string Trace::Tail() const {

@@ -53,6 +53,9 @@ struct Pairing {
   bool is_suspect = false;
   uint64_t resumed_hlc = 0;  // Of a history: the HLC of the anchor's version at the last resume.
 
+  // Whether the upload is a history, for all the edge knows: only the hub can say that it is none.
+  bool may_keep() const { return anchor.keeps || anchor.id == 0; }
+
   friend bool operator==(const Pairing&, const Pairing&) = default;
 };
 

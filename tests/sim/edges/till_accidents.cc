@@ -59,6 +59,8 @@ class TillAccident {
     const bool has_no_conflict = blow_ == Blow::kNewDisk && !parts_.setting.keeps;
     if (has_no_conflict) Resume(node::ResumeSide::kHub);
     if (blow_ == Blow::kOldCopyKept) Resume(node::ResumeSide::kEdgeOnly);
+    if (blow_ == Blow::kHubDelete && !parts_.setting.keeps && shop_.IsStopped(kUploader))
+      KeepDoomedSales();
     shop_.Settle();
     if (HasFailed()) return;
     if (blow_ == Blow::kOldCopyKept) return CheckDropped(early, late);
@@ -168,6 +170,16 @@ class TillAccident {
     for (int left = 20; left > 0 && !shop_.IsStopped(kUploader); --left)
       shop_.RunFor(kAmpleTime / 3);
     if (shop_.IsStopped(kUploader)) shop_.Resume(kUploader, {side});
+  }
+
+  // The start has found earlier damage. A lost record may have been a void, so the edge cannot tell
+  // who has deleted the sales. It must ask, and the operator says --keep-edge.
+  void KeepDoomedSales() {
+    const Content sold = Sold(edge_);
+    shop_.Resume(kUploader, {.side = node::ResumeSide::kNone, .asks_first = true});
+    shop_.RunFor(kAmpleTime);
+    CheckHas(edge_, sold);
+    Resume(node::ResumeSide::kEdgeOnly);
   }
 
   // The hub keeps none of the keys that came after the copy, although the stop has fetched them.
