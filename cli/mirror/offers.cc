@@ -34,6 +34,8 @@ std::string PrefixOfOffer(absl::string_view key) {
   return std::string(absl::StripPrefix(key.substr(0, key.find(',')), node::kAnchorPrefix));
 }
 
+}  // namespace
+
 void AddOffer(absl::string_view key, absl::string_view value, Offers& offers) {
   const std::string prefix = PrefixOfOffer(key);
   uint64_t bytes = 0;
@@ -45,8 +47,6 @@ void AddOffer(absl::string_view key, absl::string_view value, Offers& offers) {
     if (const auto anchor = node::ParseAnchor(value)) offers.anchors[prefix] = *anchor;
   }
 }
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<Client>> ConnectAt(v1::Level level, const Session& session) {
   SLIP_ASSIGN_OR_RETURN(Consistency consistency, Consistency::Open(level, /*token_path=*/""));

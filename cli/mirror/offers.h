@@ -27,6 +27,7 @@ struct Offers {
 
 absl::StatusOr<std::unique_ptr<Client>> ConnectAt(v1::Level level, const Session& session);
 
+void AddOffer(absl::string_view key, absl::string_view value, Offers& offers);
 // Returns what the node has.
 absl::StatusOr<Offers> ReadOffers(Client& client);
 // The node first catches up with a majority. `client` is at QUORUM.

@@ -164,7 +164,20 @@ class RevertRun {
   // An edge owns its upload. It would adopt the keys that it has deleted since the snapshot.
   absl::Status FindSparedUploads() {
     if (!IsAllKeys(options_.scope.range)) return absl::OkStatus();
-    SLIP_ASSIGN_OR_RETURN(const Offers offers, ReadOffers(node_.client()));
+    SLIP_ASSIGN_OR_RETURN(Offers offers, ReadOffers(node_.client()));
+    // The mistake that is to be undone may have deleted the anchors too.
+    v1::ListRequest request;
+    request.mutable_range()->set_prefix(std::string(node::kAnchorPrefix));
+    SLIP_ASSIGN_OR_RETURN(
+        const auto keys,
+        SnapshotKeys::Open(report_.snapshot.path, request, KeyOrder::kBytes, node_.client().Now()));
+    Offers saved;
+    SLIP_RETURN_IF_ERROR(keys->List([&saved](const SnapshotKeys::Items& items) {
+      for (const auto& item : items) AddOffer(item.key(), item.value(), saved);
+      return absl::OkStatus();
+    }));
+    for (const auto& [prefix, anchor] : offers.removed) saved.anchors.erase(prefix);
+    offers.anchors.merge(saved.anchors);
     for (const auto& [prefix, anchor] : offers.anchors) {
       if (anchor.direction == node::MirrorDirection::kUpload)
         report_.scope.spared_uploads[prefix] = anchor.keeps;

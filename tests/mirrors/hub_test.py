@@ -159,6 +159,16 @@ class OrderTest(HubTestCase):
     for _ in range(2):
       self.assertIn("shop/large", self.ctl(self.hub, "mirror", "resume", "--all", code=1).error)
 
+  def test_a_revert_knows_an_upload_whose_anchor_was_deleted(self):
+    saved = self.ctl(self.hub, "snapshot", "fetch", self.path("backup"), "-o", "json").json["path"]
+    self.edge.delete(b"shop/day")
+    self.assert_mirrored(self.edge, self.hub)
+    self.edge.stop()
+    self.ctl(self.hub, "delete", "--from=a", "--to=z", "--yes")
+    done = self.ctl(self.hub, "snapshot", "revert", saved, "--yes", "-o", "json",
+                    f"--undo-file={self.path('undo')}")
+    self.assertEqual((done.json["uploaded"], values(self.hub, b"shop/")), (3, {}))
+
   def test_a_revert_leaves_an_upload_alone_unless_it_names_it(self):
     saved = self.ctl(self.hub, "snapshot", "fetch", self.path("backup"), "-o", "json").json["path"]
     self.edge.delete(b"shop/day")
