@@ -1,7 +1,6 @@
 #include "cli/terminal/endpoint.h"
 
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "base/testing/status_matchers.h"

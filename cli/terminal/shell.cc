@@ -17,7 +17,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "base/status_macros.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/interrupt.h"
 
