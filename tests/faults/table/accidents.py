@@ -333,18 +333,20 @@ def thin_uplink(site: Site, workload: Workload) -> Iterator[Strike]:
   """A value takes longer over the edge's link than the edge waits for a message."""
   bytes_per_second, transfer_seconds = 20_000, 24
   value_bytes = bytes_per_second * transfer_seconds
-
-  def carried_bytes() -> int:
-    return sum(link.carried_bytes for link in site.links_of(site.edge))
+  earlier_bytes = {link: link.carried_bytes for link in site.links_of(site.edge)}
 
   def the_value_crosses_once(seconds: float):
     wait_until_none(lambda: workload.broken_copies([site.edge], (DOWNLOAD,)),
                     transfer_seconds + seconds)
-    used_bytes = carried_bytes() - earlier_bytes
+    used_bytes = sum(link.carried_bytes - earlier for link, earlier in list(earlier_bytes.items()))
     assert used_bytes < 1.3 * value_bytes, f"{value_bytes} bytes have cost {used_bytes}"
 
-  earlier_bytes = carried_bytes()
-  with _thin_links(site, bytes_per_second):
+  def forget_what_a_stop_has_cut():
+    """A value has to cross anew, on another link, if the routine stops the node that sends it."""
+    if not site.entry.is_running and len(earlier_bytes) == len(site.links_of(site.edge)):
+      del earlier_bytes[max(earlier_bytes, key=lambda one: one.carried_bytes - earlier_bytes[one])]
+
+  with _thin_links(site, bytes_per_second), _in_background(forget_what_a_stop_has_cut, 0.05):
     workload.clients[site.entry].put(DOWNLOAD + b"large", size=value_bytes)
     yield Strike(cause=None, during=[the_value_crosses_once])
 
