@@ -34,8 +34,10 @@ type visit[T any] struct {
 	// isHedge is set if it has begun while another was under way.
 	isHedge bool
 	sentAt  time.Time // It is zero until the attempt.
-	result  T
-	err     *Error
+	// The node drops the attempt after arriveBy, unless that is zero.
+	arriveBy time.Time
+	result   T
+	err      *Error
 }
 
 // A node may hold a write until shortly before its deadline, and then refuse it. A second refusal
@@ -61,6 +63,8 @@ type call[T any] struct {
 	repeatBy time.Time // A node that refuses a write after this moment is not asked again.
 	turns    turns
 	failures failures
+	// A silent link may deliver a copy of the write until this moment.
+	strayUntil time.Time
 	// pending has the visits that a goroutine works on, which hands them to ended.
 	pending map[*visit[T]]bool
 	ended   chan *visit[T]
@@ -109,7 +113,7 @@ func (c *call[T]) run() *visit[T] {
 		case v.err != nil && v.err.Reason == "CALL_LATE": // This call still waits for that write.
 			c.unbind()
 			c.failures.note(v.err)
-			v.err, v.sentAt = nil, time.Time{}
+			v.err, v.sentAt, v.arriveBy = nil, time.Time{}, time.Time{}
 		case v.err == nil && v.sentAt.IsZero():
 			v = c.send(v)
 		default:
@@ -189,9 +193,9 @@ func (c *call[T]) step(v *visit[T]) *visit[T] {
 	}
 	ctx := c.ctx
 	if c.effect == repeatable && len(c.pool.endpoints) > 1 && c.isBound() {
-		arriveBy := v.sentAt.Add(shorter(c.turns.headStart, arrivalTimeMax)).UnixMilli()
+		v.arriveBy = v.sentAt.Add(shorter(c.turns.headStart, arrivalTimeMax))
 		ctx = metadata.AppendToOutgoingContext(
-			ctx, "slipstream-arrive-by", strconv.FormatInt(arriveBy, 10))
+			ctx, "slipstream-arrive-by", strconv.FormatInt(v.arriveBy.UnixMilli(), 10))
 	}
 	v.result, v.err = c.attempt(ctx, v.conn, time.Until(c.end))
 	if v.err == nil || !verdicts[v.err.Reason].isSilence {
@@ -221,6 +225,9 @@ func (c *call[T]) note(v *visit[T]) bool {
 	isSent := !v.sentAt.IsZero() && !v.err.isUnsent
 	if verdict.isUnknown && isSent && c.effect != read {
 		c.failures.unknown = v.err
+	}
+	if verdict.isSilence && isSent && v.conn.mayBeGivenUp() && v.arriveBy.After(c.strayUntil) {
+		c.strayUntil = v.arriveBy
 	}
 	switch {
 	case c.interruption() != nil, v.err.Reason == "DEADLINE_EXCEEDED" && c.isRushed():
@@ -255,11 +262,14 @@ func (c *call[T]) settle(winner *visit[T]) {
 			}
 		}
 		if left = shorter(left, time.Until(c.beginBy)); left <= 0 {
-			return
+			break
 		}
 		if v := c.nextEnded(left); v != nil {
 			c.pool.release(v.conn)
 		}
+	}
+	if !c.strayUntil.IsZero() {
+		sleep(c.ctx, c.pool, shorter(time.Until(c.strayUntil), time.Until(c.beginBy)))
 	}
 }
 

@@ -40,6 +40,8 @@ type connection struct {
 	madeAt   time.Time
 	// answeredAt is the age of the connection at the node's last answer, or 0 while it is in doubt.
 	answeredAt atomic.Int64
+	// heardAt is the same, but no doubt resets it.
+	heardAt atomic.Int64
 	// userCount counts the calls under way, and the pool unless it has dropped the connection.
 	userCount atomic.Int64
 }
@@ -119,7 +121,17 @@ func dial(ctx context.Context, endpoint string, shuffles bool) (net.Conn, error)
 
 func (c *connection) age() time.Duration { return time.Since(c.madeAt) }
 
-func (c *connection) noteAnswer() { c.answeredAt.Store(int64(c.age())) }
+func (c *connection) noteAnswer() {
+	age := int64(c.age())
+	c.answeredAt.Store(age)
+	c.heardAt.Store(age)
+}
+
+// mayBeGivenUp reports whether keepalive can have ended the connection. gRPC does not tell that
+// from a node that has closed it.
+func (c *connection) mayBeGivenUp() bool {
+	return c.age()-time.Duration(c.heardAt.Load()) > keepaliveInterval
+}
 
 func (c *connection) noteDoubt() { c.answeredAt.Store(0) }
 

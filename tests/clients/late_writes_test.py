@@ -1,15 +1,20 @@
 #!/usr/bin/python3
 """No copy of a write takes effect after its call has succeeded at another node."""
 
+import time
+from concurrent import futures
+
 import grpc
 
 from tests.clients import scenario
-from tests.harness import clocks, cluster
+from tests.harness import clocks, cluster, wait_until_none
 from tests.harness.nodes import SECONDS_MAX
 from tests.harness.relay import Relay
 
 # Of two endpoints, the first has half of that time to itself.
 TIMEOUT_SECONDS = 8
+# With a long timeout, a node takes a write for this long after it was sent.
+ARRIVAL_SECONDS = 5
 
 
 class LateWritesTest(scenario.DriverTestCase):
@@ -38,6 +43,26 @@ class LateWritesTest(scenario.DriverTestCase):
     db.put_many(pairs=[["single", "second"], ["many", "second"]])
     get(request, timeout=SECONDS_MAX)  # It takes the same way, so the writes are there by then.
     self.assertEqual([self.node.get(key).value for key in (b"single", b"many")], [b"second"] * 2)
+
+  def test_a_write_whose_link_keepalive_gives_up_returns_once_no_node_would_take_it(self):
+    db = self.client(self.relay, self.node)
+    db.put(key="key", value="old")
+    self.relay.is_open.clear()
+    value = "v" * 1000
+    begun, ended = {}, {}  # The former has only the writes that the link holds.
+    while not ended:
+      now, earlier_bytes = time.monotonic(), self.relay.carried_bytes
+      write = db.begin("put", key="key", value=value)
+      write.add_done_callback(lambda done: ended.setdefault(done, time.monotonic()))
+      futures.wait([write], timeout=1)
+      if self.relay.carried_bytes >= earlier_bytes + len(value):
+        begun[write] = now
+    wait_until_none(lambda: begun.keys() - ended.keys())
+    for write, moment in begun.items():
+      write.result()
+      self.assertGreaterEqual(ended[write] - moment, ARRIVAL_SECONDS)
+    self.assertLess(min(ended.values()), max(begun.values()) + ARRIVAL_SECONDS,
+                    "keepalive has not ended the last write early")
 
   def test_a_client_whose_clock_is_behind_still_writes(self):
     self.node.stop()

@@ -48,6 +48,8 @@ export class Call<T> {
   /** The visits that hold a connection, and those of them that are between two steps. */
   readonly #visits = new Set<Visit<T>>();
   readonly #ready: Visit<T>[] = [];
+  /** A silent link may deliver a copy of the write until then. */
+  #strayUntil = -Infinity;
   #wake = () => {};
 
   constructor(failover: Failover, kind: Kind, timeoutMs: number, attempt: Attempt<T>) {
@@ -157,7 +159,11 @@ export class Call<T> {
     if (!this.#mayBeOvertaken || performance.now() < this.#failover.unboundUntil) {
       return this.#limit;
     }
-    return this.#limit.arrivingWithin(Math.min(this.#turns.headStartMs, ARRIVAL_MS_MAX));
+    return this.#limit.arrivingWithin(this.#arrivalMs);
+  }
+
+  get #arrivalMs(): number {
+    return Math.min(this.#turns.headStartMs, ARRIVAL_MS_MAX);
   }
 
   /** Makes the probe or the attempt. */
@@ -178,14 +184,14 @@ export class Call<T> {
 
   /** Learns from a visit that is over. Returns whether it has the answer of the call. */
   #conclude(visit: Visit<T>): boolean {
-    const { connection, error } = visit;
+    const { connection, error, sentAt } = visit;
     this.#end(visit);
     if (!error) return true;
     if (!(error instanceof Failure)) {
       this.#failures.refusal = error;
       throw this.#failures.error;
     }
-    const isSent = visit.sentAt !== undefined && !error.isUnsent;
+    const isSent = sentAt !== undefined && !error.isUnsent;
     const verdict = this.#failover.judge(connection, error);
     if (!verdict) {
       if (ANSWERS.includes(error.reason) || (isSent && this.#kind === "once")) return true;
@@ -197,6 +203,9 @@ export class Call<T> {
     this.#failures.note(error);
     const isWrite = isSent && this.#kind !== "read";
     if (verdict.isUnknown && isWrite) this.#failures.unknown = error;
+    if (isSent && this.#mayBeOvertaken && connection.isDead) {
+      this.#strayUntil = Math.max(this.#strayUntil, sentAt + this.#arrivalMs);
+    }
     if (this.#failures.unknown && this.#kind === "once") throw this.#failures.error;
     const isLast = isWrite && performance.now() >= this.#repeatBy;
     this.#turns.end(visit.turn, { mayPass: verdict.mayPass && !isLast });
@@ -210,7 +219,8 @@ export class Call<T> {
     while (this.#kind === "repeatable") {
       for (const visit of this.#ready.splice(0)) this.#end(visit);
       const sentAt = Math.max(...Array.from(this.#visits, (visit) => visit.sentAt ?? -Infinity));
-      const leftMs = Math.min(sentAt + this.#turns.headStartMs, this.#beginBy) - performance.now();
+      const copiesEnd = Math.max(sentAt + this.#turns.headStartMs, this.#strayUntil);
+      const leftMs = Math.min(copiesEnd, this.#beginBy) - performance.now();
       if (leftMs <= 0) return;
       await this.#sleep(leftMs);
     }

@@ -48,6 +48,8 @@ _UNBOUND_SECONDS = 10
 _FORK_PAUSE_SECONDS = 0.01  # How often a call looks whether a fork is over.
 # How gRPC says that it had no connection to send a call on. Other words only make us more careful.
 _NOT_SENT = "failed to connect to all addresses"
+# How gRPC and the kernel say that they have given a silent connection up.
+_GIVEN_UP = ("keepalive watchdog timeout", "ping timeout", "timed out")
 
 
 class Effect(enum.Enum):
@@ -127,6 +129,8 @@ class _Call(Generic[T]):
     self._repeat_by = self._deadline - min(timeout / 4, _LAST_REFUSAL_SECONDS)
     first = failover.route.index and failover.route.begin(now)
     self._turns = Turns(first, self._connections.count, timeout)
+    self._arrival_seconds = min(self._turns.head_start, _ARRIVAL_SECONDS_MAX)
+    self._stray_until = -math.inf  # A silent link may deliver a copy of the write until then.
     self._failures = _Failures()
     self._jobs: Jobs[_Visit[T]] | None = None
     self._pending: list[_Visit[T]] = []  # The visits that have a job.
@@ -184,7 +188,7 @@ class _Call(Generic[T]):
     visit.sent_at = now
     if (self._effect is Effect.REPEATABLE and self._connections.count > 1
         and now >= self._failover.unbound_until):
-      visit.arrive_by = time.time() + min(self._turns.head_start, _ARRIVAL_SECONDS_MAX)
+      visit.arrive_by = time.time() + self._arrival_seconds
     # Without a job, nothing else is sent until the outcome is known.
     return await (self._step(visit) if self._effect is Effect.ONCE else self._start(visit))
 
@@ -248,6 +252,8 @@ class _Call(Generic[T]):
       self._failover.leave(visit.index)
     is_write = is_sent and self._effect is not Effect.READ
     self._failures.note(error, is_write=is_write, goes_on=goes_on)
+    if is_write and visit.sent_at and visit.arrive_by and _is_given_up(error):
+      self._stray_until = max(self._stray_until, visit.sent_at + self._arrival_seconds)
     if self._failures.unknown and self._effect is Effect.ONCE:
       raise self._failures.give_up(self._failover.token)
     now = time.monotonic()
@@ -265,6 +271,8 @@ class _Call(Generic[T]):
       if left <= 0:
         break
       await self._next_ended(left)
+    if (left := min(self._stray_until, self._begin_by) - time.monotonic()) > 0:
+      await self._connections.sleep(left)
     for visit in self._pending:
       if visit.connection is not None:
         visit.connection.answered_at = None
@@ -298,6 +306,10 @@ class _Failures:
       token.set("")
     reason = "UNREACHABLE" if told.reason in _BROKEN else told.reason
     return Unavailable(reason, told.code, told.message, told.endpoint)
+
+
+def _is_given_up(error: Error) -> bool:
+  return error.reason in _BROKEN and any(words in error.message for words in _GIVEN_UP)
 
 
 def _weight_of(error: Error) -> int:
