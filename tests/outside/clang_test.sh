@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # clang_test.sh [TARGET...]: clang 19, the compiler of Debian 13, builds the TARGETs without a
-# warning. The default is a sample, to save time: a program with the whole engine, the server's
-# own files, which use gRPC and generated code, and a program that links a template of Abseil.
+# warning. It also finds includes without a dependency that clang 14 lets pass. The default is what
+# users build: both programs, a program with the engine, and one that links a template of Abseil.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
-[[ $# -gt 0 ]] || set -- //examples:engine_example //node:server //tests/outside:template_of_abseil
+[[ $# -gt 0 ]] || set -- //node:slipstreamd //cli:slipctl //examples:engine_example \
+  //tests/outside:template_of_abseil
 
 # Stays for the next run, which builds only what has changed; `bazel clean --expunge` removes it.
 output=$(bazel info output_base)/clang-19
