@@ -3,8 +3,8 @@
 # with the time of each stage, what it has skipped, and the line "N passed, N failed".
 #
 #   no argument   every feature, with real clusters too, at sample size
-#   --all         also the tests in depth, all client libraries, the browser, the packages, and
-#                 the upgrade from the last release. CI runs this.
+#   --all         also the tests in depth, all client libraries, the browser, the packages,
+#                 Debian 13's compiler, and the upgrade from the last release. CI runs this.
 #   --release     everything, and no result from the cache
 #
 # The BAZEL_FLAGs apply to Bazel's tests, not to the scripts that try what ships.
@@ -144,6 +144,7 @@ try_what_ships() {
   trial "the client libraries, installed" \
     bazel run //tests/clients:install_test -- --packages="$work/packages"
   trial "a build from outside with CMake" tests/outside/cmake_test.sh "$work/packages"
+  trial "a build with clang 19" tests/outside/clang_test.sh
   trial "the upgrade from $last_release" tests/released/upgrade_test.sh "$last_release"
 }
 
@@ -158,7 +159,6 @@ try_for_release() {
     tests/integration/packages_test.sh "$work/packages" container_test sources_test
   trial "the packages for arm64" tests/integration/packages_test.sh "$work/packages" arm64_test
   trial "a build from outside with Bazel and g++" tests/outside/bazel_test.sh
-  trial "a build with clang 19" tests/outside/clang_test.sh
   for version in "${earlier_releases[@]}"; do
     trial "the upgrade from $version" tests/released/upgrade_test.sh "$version"
   done
@@ -175,7 +175,7 @@ note_what_is_left_out() {
   if ! $all; then
     skipped+=("$tests, the packages and the upgrades (need --all or --release)")
   elif ! $release; then
-    skipped+=("$tests, containers, arm64, other compilers and earlier releases (need --release)")
+    skipped+=("$tests, containers, arm64, g++ and earlier releases (need --release)")
   fi
 }
 
