@@ -4,7 +4,12 @@ load("@rules_cc//cc:defs.bzl", "CcInfo", "cc_binary", "cc_library", "cc_test")
 load("@rules_shell//shell:sh_binary.bzl", "sh_binary")
 load("@rules_shell//shell:sh_test.bzl", "sh_test")
 load("@system_libraries//:flags.bzl", "DEFINES", "LINKOPTS", "MISSING")
-load("@system_libraries//:versions.bzl", "CLANG_VERSION", "OPTIONAL_PACKAGE_VERSIONS")
+load(
+    "@system_libraries//:versions.bzl",
+    "CLANG_VERSION",
+    "GCC_VERSION",
+    "OPTIONAL_PACKAGE_VERSIONS",
+)
 load("//bazel:unity.bzl", "joined_sources", "joined_tests")
 load("//bazel/precompiled:precompiled_headers.bzl", "precompiled_headers")
 
@@ -18,34 +23,53 @@ _FEATURES = [] if _ROOT else ["layering_check"]
 OPTIONAL_PACKAGES = {"optional_package_versions": OPTIONAL_PACKAGE_VERSIONS}
 
 # Here .bazelrc says so. Another workspace has a .bazelrc of its own.
-_LANGUAGE = ["-std=c++20"] if _ROOT else []
+_LANGUAGE = ["-std=c++23"] if _ROOT else []
+
+_COMPILER_WARNINGS = [
+    "-Wthread-safety",
+    # Debian's Abseil includes <ciso646>, which warns.
+    "-Wno-#warnings",
+    # Debian 12's std::stable_sort calls what its own library deprecates.
+    "-Wno-deprecated-declarations",
+] if CLANG_VERSION else [
+    "-Winvalid-pch",
+    # Debian's Abseil includes <ciso646>, which warns.
+    "-Wno-cpp",
+    # It takes each move of an absl::InlinedVector for a read of uninitialized memory.
+    "-Wno-maybe-uninitialized",
+    # It takes each file of a unity build for a header.
+    "-Wno-subobject-linkage",
+]
 
 # Warnings are errors only with the compiler that the project is checked with. A later one has new
 # warnings, which must not stop somebody who only wants to install.
-_WARNINGS = ["-w"] if _ROOT or not CLANG_VERSION else [
+_WARNINGS = ["-w"] if _ROOT else [
     "-Wall",
     "-Wextra",
-    "-Wthread-safety",
-] + (["-Werror"] if CLANG_VERSION == 14 else [
     # Options are structs with defaults, of which a caller names a few.
     "-Wno-missing-field-initializers",
-    # Debian 12's std::stable_sort calls what its own library deprecates, and Debian 13's Abseil
-    # deprecates functions whose successors Debian 12 lacks.
-    "-Wno-deprecated-declarations",
-])
+] + _COMPILER_WARNINGS + (["-Werror"] if GCC_VERSION == 16 else [])
 
-# From version 18 on, clang spells the symbols of some templates otherwise than g++, which has built
-# Debian's libraries. The linker would not find those.
-_SYMBOLS = ["-fclang-abi-compat=17"] if CLANG_VERSION and CLANG_VERSION >= 18 else []
+# clang spells the symbols of some templates otherwise than the g++ that has built Debian's
+# libraries. The linker would not find those.
+_SYMBOLS = ["-fclang-abi-compat=17"] if CLANG_VERSION else []
+
+# The linkopts of a program that ships. Its hosts have Debian's C++ library, which is older than
+# that of GCC 16. So the program has a copy of its own, and hides it from Debian's libraries.
+OWN_CPP_LIBRARY = ["-l:libstdc++.a", "-Wl,--exclude-libs,libstdc++.a"] if GCC_VERSION else []
+
+# How a compiler is given a set of //bazel/precompiled. GCC looks for NAME.h.gch beside NAME.h.
+_PRECOMPILED = "-include-pch %s.pch" if CLANG_VERSION else "-include %s.h"
 
 # There is no -march: the programs run on every processor of their architecture. OpenSSL and ISA-L
 # choose the instructions for SHA-256 and CRC32C at run time.
 _COPTS = _LANGUAGE + _SYMBOLS + _WARNINGS
 
-# By the kind of a target. Optimizing a test's own file takes longer than it saves.
+# By the kind of a target. Optimizing a test's own file takes longer than it saves. GCC finds a
+# dangling else in each assertion of GoogleTest that follows an if.
 _KIND_COPTS = {
     "": [],
-    "_test": ["-O0", "-U_FORTIFY_SOURCE"],
+    "_test": ["-O0", "-U_FORTIFY_SOURCE", "-Wno-dangling-else"],
 }
 
 # What files of every layer include. BUILD files name the rest, which tells them apart.
@@ -89,13 +113,13 @@ def _compilation(copts, deps, kind = "", precompiled = True):
     copts = _COPTS + _KIND_COPTS[kind] + copts
     deps = _with_everyday(deps)
     in_bazel = native.package_name().split("/")[0] == "bazel"
-    if not precompiled or _ROOT or not CLANG_VERSION or in_bazel:
+    if not precompiled or _ROOT or in_bazel:
         return {"copts": copts, "deps": deps}
     wire = [dep for dep in deps if dep.endswith(("grpc", "_cc_proto", "/rpc", ":test_server"))]
     headers = ("grpc" if wire else "everyday") + kind
     return {
         "copts": copts + select({
-            "//bazel/precompiled:on": ["-include-pch $(BINDIR)/bazel/precompiled/%s.pch" % headers],
+            "//bazel/precompiled:on": [_PRECOMPILED % ("$(BINDIR)/bazel/precompiled/" + headers)],
             "//conditions:default": [],
         }),
         "deps": deps + select({
@@ -106,7 +130,7 @@ def _compilation(copts, deps, kind = "", precompiled = True):
 
 def slipstream_precompiled_headers(name, headers, kind = ""):
     """A set of //bazel/precompiled."""
-    defines = DEFINES.get("gtest", []) if kind == "_test" else []
+    defines = DEFINES.get("absl_base", []) + (DEFINES.get("gtest", []) if kind == "_test" else [])
     precompiled_headers(
         name = name,
         copts = _COPTS + _KIND_COPTS[kind] + ["-D" + one for one in defines],
@@ -398,12 +422,12 @@ def slipstream_proto_library(name, src, deps = [], visibility = []):
               " --plugin=protoc-gen-grpc=$$(command -v grpc_cpp_plugin) $(location %s)" % src,
     )
 
-    # No _WARNINGS: what the generator writes is not ours to warn about.
+    # What the generator writes is not ours to warn about.
     cc_library(
         name = name + "_cc_proto",
         srcs = [outs[1]],
         hdrs = [outs[0]],
-        copts = _LANGUAGE + _SYMBOLS,
+        copts = _LANGUAGE + _SYMBOLS + ["-w"],
         features = _FEATURES,
         linkstatic = True,
         strip_include_prefix = "/proto",
@@ -414,7 +438,7 @@ def slipstream_proto_library(name, src, deps = [], visibility = []):
         name = name + "_cc_grpc",
         srcs = [outs[3]],
         hdrs = [outs[2]],
-        copts = _LANGUAGE + _SYMBOLS,
+        copts = _LANGUAGE + _SYMBOLS + ["-w"],
         features = _FEATURES,
         linkstatic = True,
         strip_include_prefix = "/proto",

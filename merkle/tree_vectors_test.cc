@@ -61,8 +61,8 @@ TEST(TreeVectorsTest, RootsAreThoseOfTheReference) {
   for (const nlohmann::json& item : vectors["cases"]) {
     testing::FakeReplica replica;
     Fill(item["entries"], replica);
-    EXPECT_EQ(base::ToHex(replica.tree().Root()), item["root"]) << item["name"];
-    EXPECT_EQ(base::ToHex(DigestByDefinition(replica.Leaves(), {})), item["root"]) << item["name"];
+    EXPECT_EQ(item["root"], base::ToHex(replica.tree().Root())) << item["name"];
+    EXPECT_EQ(item["root"], base::ToHex(DigestByDefinition(replica.Leaves(), {}))) << item["name"];
   }
 }
 
@@ -83,7 +83,7 @@ TEST(TreeVectorsTest, ProofsAreThoseOfTheReference) {
       ASSERT_EQ(proved.proof.end.has_value(), !expected["end_key_id"].is_null());
       if (!proved.proof.end.has_value()) continue;
       EXPECT_EQ(proved.proof.end->key_id, KeyIdFrom(expected["end_key_id"]));
-      EXPECT_EQ(base::ToHex(DigestOfLeaf(*proved.proof.end)), expected["end_leaf"]);
+      EXPECT_EQ(expected["end_leaf"], base::ToHex(DigestOfLeaf(*proved.proof.end)));
       const Presence presence =
           proved.proof.end->key_id == key_id ? Presence::kPresent : Presence::kAbsent;
       EXPECT_THAT(VerifyProof(proved.proof, key_id, DigestFrom(item["root"])),
@@ -103,10 +103,10 @@ TEST(TreeVectorsTest, RawLeavesFoldToTheReference) {
       leaves.emplace_back(KeyIdFrom(leaf["key_id"]), DigestFrom(leaf["leaf"]));
     }
     std::sort(leaves.begin(), leaves.end());
-    EXPECT_EQ(base::ToHex(DigestByDefinition(leaves)), item["root"]) << item["name"];
+    EXPECT_EQ(item["root"], base::ToHex(DigestByDefinition(leaves))) << item["name"];
     SubtreeFolder folder(0);
     for (const auto& [key_id, digest] : leaves) folder.Add(key_id, digest);
-    EXPECT_EQ(base::ToHex(folder.Finish().digest), item["root"]) << item["name"];
+    EXPECT_EQ(item["root"], base::ToHex(folder.Finish().digest)) << item["name"];
   }
 }
 

@@ -25,9 +25,9 @@ from typing import NamedTuple, Optional
 ROOT = Path(__file__).resolve().parents[1]
 OLD_FILES = "tests/released/cpp_files_0.5.0.txt"
 CONFIG = ".clang-tidy"
-CLANG_TIDY, CLANG = "clang-tidy-14", "clang-14"
+CLANG_TIDY, CLANG = "clang-tidy-22", "clang-22"
 # Those of the optimized build. Warnings are left to the build.
-FLAGS = ("-xc++", "-std=c++20", "-w", "-DNDEBUG", "-DFMT_HEADER_ONLY", "-I.")
+FLAGS = ("-xc++", "-std=c++23", "-w", "-DNDEBUG", "-DFMT_HEADER_ONLY", "-I.")
 CACHE_SECONDS_MAX = 30 * 86400
 
 # A finding, with its lines of source and its notes.

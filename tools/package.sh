@@ -85,7 +85,7 @@ copy_headers() {
   cp storage/public/*.h "$1/storage"
   "${bazel[@]}" query 'attr(visibility, "//visibility:public", //base:all + //storage:all)' |
     sed 's|^//\(.*\):\(.*\)|#include "\1/\2.h"|' |
-    c++ -std=c++20 -x c++ -MM -I"$1" -I. - |
+    c++ -std=c++23 -x c++ -MM -I"$1" -I. - |
     grep --only-matching --extended-regexp '(^| )(base|storage)/[^ ]+' | sort --unique |
     xargs cp --parents --target-directory="$1"
 }
@@ -215,13 +215,22 @@ put_portable() {
   put_units "$1" /usr/local slipstream{,-sync@}.service slipstream-backup.{service,timer}
   put "$1/lib/sysusers.d/slipstream.conf" <deploy/systemd/slipstream.sysusers
 
+  # The libraries of GCC need not be of a package. One notice covers them all.
   packages=$(realpath --zero "$output_base"/external/system_libraries/archives/*.a |
+    grep --null-data --invert-match --extended-regexp '/lib(atomic|stdc\+\+)\.a$' |
     xargs --null dpkg-query --search | cut --delimiter=: --fields=1 | sort --unique)
   local -a inside
   mapfile -t inside <<<"$packages"
   inside+=(libisal2 "${compiled_in[@]}")
   put_notices "$documents" "${inside[@]}"
-  dpkg-query --show "${inside[@]}" >"$documents/third-party/VERSIONS"
+  put "$documents/third-party/libstdc++" </usr/share/doc/libstdc++6/copyright
+  {
+    dpkg-query --show "${inside[@]}"
+    # Its archive lies in a folder that is named for the version of GCC.
+    printf 'libstdc++\t%s\n' \
+      "$(realpath "$output_base/external/system_libraries/archives/libstdc++.a" | xargs dirname |
+        xargs basename)"
+  } >"$documents/third-party/VERSIONS"
   # The notices point to texts that only Debian has in that place.
   for license in /usr/share/common-licenses/*; do
     if grep --quiet --recursive --fixed-strings "$license" "$documents"; then
@@ -236,7 +245,8 @@ needed_libraries() (
   # dpkg-shlibdeps expects to stand in a source package.
   put "$work/debian/control" </dev/null
   cd "$work"
-  dpkg-shlibdeps --warnings=0 -O ${root:+-l"$root/lib/$triplet" -l"$root/usr/lib/$triplet"} "$@" |
+  # Debian's folders come first, as the compiler may have brought libraries of the same names.
+  dpkg-shlibdeps --warnings=0 -O -l"$root/lib/$triplet" -l"$root/usr/lib/$triplet" "$@" |
     sed 's/^shlibs:Depends=//'
 )
 

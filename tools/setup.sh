@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # setup.sh [--build-only | --arm64 | --all]: installs what is not there yet, from Debian's packages
-# and npm. It needs root only when a Debian package is missing.
+# and npm. It needs root only when a Debian package is missing. Debian has neither Node.js 26, which
+# the tests need, nor CMake 4.4, which --all needs. Where GCC 16 is missing, clang 22 is used.
 #
 #   --build-only   for the build and tools/package.sh, on Debian 12 or 13
 #   --arm64        also for tools/package.sh --arm64
@@ -29,26 +30,47 @@ else
   tools/supported_system.sh tools/package.sh 12 13
 fi
 
+# has_version PROGRAM LEAST: whether the PROGRAM is installed, in that version or a later one.
+has_version() {
+  local version
+  command -v "$1" >/dev/null || return 1
+  version=$("$1" --version | grep --only-matching --extended-regexp '[0-9]+(\.[0-9]+)+' | sed -n 1p)
+  dpkg --compare-versions "${version:-0}" ge "$2"
+}
+
+require_version() {
+  has_version "$1" "$2" && return
+  echo "setup.sh: the tests need $1 $2 or later in the PATH, and Debian has no such package." >&2
+  exit 1
+}
+
+! $for_tests || require_version node 26
+! $for_all || require_version cmake 4.4
+
 mapfile -t libraries < <(grep --invert-match '^#' bazel/deps/debian_packages.txt)
 packages=(
-  bazel-bootstrap bazel-rules-java bazel-rules-proto binutils clang dpkg-dev g++ git lld pkgconf
+  bazel-bootstrap bazel-rules-java bazel-rules-proto binutils dpkg-dev g++ git lld pkgconf
   protobuf-compiler protobuf-compiler-grpc python3 python3-setuptools python3-wheel
   "${libraries[@]}"
 )
 
+if has_version gcc 16; then
+  rm -f compiler.bazelrc
+else
+  packages+=(clang-22)
+  echo "common --repo_env=CC=clang-22" >compiler.bazelrc
+fi
+
 if $for_arm64; then
-  # They strip its programs, and run them for their manual pages.
-  packages+=(binutils-aarch64-linux-gnu qemu-user-static)
+  # They compile its programs, strip them, and run them for their manual pages.
+  packages+=(binutils-aarch64-linux-gnu clang-22 qemu-user-static)
 fi
 
 if $for_tests; then
   # The checks, and the sanitizers.
-  packages+=(clang-format-14 clang-tidy-14 flake8 libclang-rt-14-dev mypy shellcheck)
+  packages+=(clang-22 clang-format-14 clang-tidy-22 flake8 libclang-rt-22-dev mypy shellcheck)
   # What tests call nodes with, and make their hosts and networks with.
   packages+=(curl iproute2 mount openssl python3-django python3-grpcio python3-protobuf)
-  # A machine may have its own Node.js, which Debian's would not improve.
-  command -v node >/dev/null || packages+=(nodejs)
-  command -v npm >/dev/null || packages+=(npm ca-certificates)
 fi
 
 # Some of these ask for the exact version of systemd, login or perl, and so may upgrade them.
@@ -56,8 +78,8 @@ if $for_all; then
   # What tests/bench compares with. Not redis-server, which would start a service: redis-tools holds
   # the same program under the name redis-check-rdb.
   packages+=(etcd-server fio libleveldb-dev liblmdb-dev libtkrzw-dev redis-tools)
-  # What tests/outside builds with.
-  packages+=(clang-19 cmake)
+  # What tests/released builds the released daemons with.
+  packages+=(clang)
   # What tests/integration/packages checks, installs and runs the packages with.
   packages+=(
     bash-completion buildah dnsmasq-base fish lintian mandoc mmdebstrap python3-seccomp python3-yaml

@@ -22,10 +22,10 @@ done
 
 system=$(field PRETTY_NAME)
 flags=(--rm --init --tty --interactive --security-opt label=disable)
-inside=$command
+inside=$command image=debian:12
 case $command in
   # Tests make network namespaces, and some use io_uring. A container forbids both by default.
-  tools/test.sh*) flags+=(--privileged) ;;
+  tools/test.sh*) flags+=(--privileged) image=node:26-bookworm ;;
   tools/package.sh*)
     flags+=(--volume "\"\$PWD:/out\"")
     inside="tools/setup.sh --build-only && $command && cp -R dist /out"
@@ -37,7 +37,7 @@ $command needs Debian $versions, and this is ${system:-$(uname -s)}. Run it in a
 
   cd $(printf %q "$repository")
   docker run ${flags[*]} \\
-    --volume "\$PWD:/src:ro" --volume slipstream-cache:/root/.cache/slipstream debian:12 \\
+    --volume "\$PWD:/src:ro" --volume slipstream-cache:/root/.cache/slipstream $image \\
     bash -c 'cp -R /src /work && cd /work && $inside'
 
 Podman takes the same arguments. The volume slipstream-cache keeps what was compiled.

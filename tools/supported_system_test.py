@@ -45,7 +45,7 @@ class SupportedSystemTest(unittest.TestCase):
     for os_release, script in ((UBUNTU, "test.sh"), (DEBIAN_13, "test.sh"), (UBUNTU, "setup.sh")):
       command = self.container_command(self.run_on(os_release, script, "--all"))
       self.assertIn("--privileged", command)
-      self.assertEqual(command[-4:-1], ["debian:12", "bash", "-c"])
+      self.assertEqual(command[-4:-1], ["node:26-bookworm", "bash", "-c"])
       self.assertRegex(command[-1], " tools/test.sh --all$")
 
   def test_the_tests_keep_a_flag_with_a_space_whole_and_refuse_a_bare_word(self):

@@ -18,7 +18,7 @@ folder=${XDG_CACHE_HOME:-$HOME/.cache}/slipstream/arm64
 root=$folder/root
 database=$root/var/lib/dpkg
 mapfile -t packages < <(grep --invert-match '^#' bazel/deps/debian_packages.txt)
-packages+=("libstdc++-$(g++ -dumpversion)-dev")
+packages+=("libstdc++-$(/usr/bin/g++ -dumpversion)-dev")
 
 # apt, with lists of its own, for an arm64 machine on which nothing is installed.
 apt_for_arm64() {
@@ -65,7 +65,7 @@ make_root() {
   rm -r "$folder/apt"
   redirect_links
   # clang finds its own headers by the path that it is called with.
-  write_program clang "$(command -v clang)" --target=$triplet --sysroot="$root" \
+  write_program clang "$(command -v clang-22)" --target=$triplet --sysroot="$root" \
     -ffile-prefix-map="$root="
   write_program pkg-config env PKG_CONFIG_PATH= \
     PKG_CONFIG_SYSTEM_LIBRARY_PATH=/usr/lib:/usr/lib/$triplet \

@@ -4,7 +4,7 @@
 #
 #   no argument   every feature, with real clusters too, at sample size
 #   --all         also the tests in depth, all client libraries, the browser, the packages,
-#                 Debian 13's compiler, and the upgrade from the last release. CI runs this.
+#                 a build with clang, and the upgrade from the last release. CI runs this.
 #   --release     everything, and no result from the cache
 #
 # The BAZEL_FLAGs apply to Bazel's tests, not to the scripts that try what ships.
@@ -144,7 +144,7 @@ try_what_ships() {
   trial "the client libraries, installed" \
     bazel run //tests/clients:install_test -- --packages="$work/packages"
   trial "a build from outside with CMake" tests/outside/cmake_test.sh "$work/packages"
-  trial "a build with clang 19" tests/outside/clang_test.sh
+  trial "a build with clang 22" tests/outside/clang_test.sh
   trial "the upgrade from $last_release" tests/released/upgrade_test.sh "$last_release"
 }
 
@@ -158,13 +158,14 @@ try_for_release() {
   trial "the containers" \
     tests/integration/packages_test.sh "$work/packages" container_test sources_test
   trial "the packages for arm64" tests/integration/packages_test.sh "$work/packages" arm64_test
-  trial "a build from outside with Bazel and g++" tests/outside/bazel_test.sh
+  trial "a build from outside with Bazel" tests/outside/bazel_test.sh
   for version in "${earlier_releases[@]}"; do
     trial "the upgrade from $version" tests/released/upgrade_test.sh "$version"
   done
   trial "the client libraries with released daemons" tests/clients/released_test.sh
-  # A file's neighbours in a unity build hide its missing includes.
-  trial "a build without unity" bazel build --keep_going --symlink_prefix=/ \
+  # A file's neighbours in a unity build hide its missing includes. clang also checks the
+  # dependencies of the tests.
+  trial "a build without unity" bazel build --config=clang --keep_going --symlink_prefix=/ \
     --show_progress_rate_limit=20 --compilation_mode=fastbuild --define=unity=off "$(all_targets)"
 }
 
@@ -175,7 +176,7 @@ note_what_is_left_out() {
   if ! $all; then
     skipped+=("$tests, the packages and the upgrades (need --all or --release)")
   elif ! $release; then
-    skipped+=("$tests, containers, arm64, g++ and earlier releases (need --release)")
+    skipped+=("$tests, containers, arm64 and earlier releases (need --release)")
   fi
 }
 

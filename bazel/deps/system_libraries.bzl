@@ -116,7 +116,10 @@ def _system_libraries_impl(ctx):
         # The lists are generous (gRPC's names ninety libraries): link only what is used.
         linkopts[library] = ["-Wl,--push-state,--as-needed"] + libs + ["-Wl,--pop-state"]
         cflags = _pkg_config(ctx, "--cflags-only-other", modules)
-        defines[library] = [flag[len("-D"):] for flag in cflags if flag.startswith("-D")]
+        macros = [flag[len("-D"):] for flag in cflags if flag.startswith("-D")]
+
+        # Offsets have 64 bits without this macro, and GCC would refuse the precompiled headers.
+        defines[library] = [macro for macro in macros if macro != "_FILE_OFFSET_BITS=64"]
         versions.append(str(_pkg_config(ctx, "--modversion", modules)))
     write_build_inputs(ctx, versions)
     _gather_archives(ctx, linkopts)

@@ -1,14 +1,32 @@
-"""A rule that has clang read the system's headers once, for all files that include them."""
+"""A rule that has the compiler read the system's headers once, for all files that include them."""
 
 load("@rules_cc//cc:defs.bzl", "CcInfo", "cc_common")
-load("@system_libraries//:versions.bzl", "SMALL_HEADER")
+load("@system_libraries//:versions.bzl", "CLANG_VERSION", "SMALL_HEADER")
+
+def _for_clang(ctx):
+    """Returns the files to read, the file to make, and the arguments that name them."""
+    arguments = ["-fmodules-strict-decluse"]  # As layering_check has it.
+    arguments += ["-fpch-instantiate-templates", "-Xclang", "-fno-pch-timestamp"]
+    for header in ctx.attr.headers:
+        arguments += ["-include", header]
+
+    # Some file has to be the source, and one of ours would be remembered by its path in a sandbox.
+    arguments += ["-x", "c++-header", SMALL_HEADER]
+    return [], ctx.actions.declare_file(ctx.label.name + ".pch"), arguments
+
+def _for_gcc(ctx):
+    """As _for_clang."""
+    source = ctx.actions.declare_file(ctx.label.name + ".h")
+    ctx.actions.write(source, "".join(["#include <%s>\n" % header for header in ctx.attr.headers]))
+    output = ctx.actions.declare_file(source.basename + ".gch")
+    return [source], output, ["-x", "c++-header", source.path]
 
 def _precompiled_headers_impl(ctx):
     toolchain = ctx.attr._cc_toolchain[cc_common.CcToolchainInfo]
     features = cc_common.configure_features(ctx = ctx, cc_toolchain = toolchain)
     action = {"action_name": "c++-compile", "feature_configuration": features}
 
-    # clang takes the result only for files that are compiled with the same flags.
+    # The compiler takes the result only for files that are compiled with the same flags.
     flags = cc_common.get_memory_inefficient_command_line(
         variables = cc_common.create_compile_variables(
             cc_toolchain = toolchain,
@@ -19,24 +37,16 @@ def _precompiled_headers_impl(ctx):
         ),
         **action
     )
-    output = ctx.actions.declare_file(ctx.label.name + ".pch")
-    arguments = ctx.actions.args()
-    arguments.add_all(flags)
-    arguments.add("-fmodules-strict-decluse")  # As layering_check has it.
-    arguments.add_all(["-fpch-instantiate-templates", "-Xclang", "-fno-pch-timestamp"])
-    arguments.add_all(ctx.attr.headers, before_each = "-include")
-
-    # Some file has to be the source, and one of ours would be remembered by its path in a sandbox.
-    arguments.add_all(["-x", "c++-header", SMALL_HEADER, "-o", output])
+    sources, output, arguments = _for_clang(ctx) if CLANG_VERSION else _for_gcc(ctx)
     ctx.actions.run(
         executable = cc_common.get_tool_for_action(**action),
-        arguments = [arguments],
-        inputs = toolchain.all_files,
+        arguments = flags + arguments + ["-o", output.path],
+        inputs = depset(sources, transitive = [toolchain.all_files]),
         outputs = [output],
-        env = {"PWD": "/proc/self/cwd"},
+        env = {"PATH": "/usr/bin:/bin", "PWD": "/proc/self/cwd"},
         mnemonic = "Precompile",
     )
-    files = depset([output])
+    files = depset(sources + [output])
     return [
         DefaultInfo(files = files),
         CcInfo(compilation_context = cc_common.create_compilation_context(headers = files)),

@@ -18,7 +18,7 @@ class CompletionTest : public ::testing::Test {
     copy->add_option("WAY", text_, "in or out");
     copy->add_option("FILE", text_, "What to copy");
     copy->add_option("--key", text_, "The key, there or not");
-    copy->add_flag("--yes", "Do not ask");
+    copy->add_flag("--yes")->description("Do not ask");
   }
 
   std::string After(const std::vector<std::string>& words) { return Completions(program_, words); }
@@ -55,7 +55,7 @@ TEST_F(CompletionTest, CountsArgumentsBetweenFlags) {
 TEST_F(CompletionTest, OffersActionsAndThenTheirOwnArguments) {
   CLI::App* const load = program_.add_subcommand("disk")->add_subcommand("load", "Load it");
   load->add_option("PATH", text_, "From where");
-  load->add_flag("--fast", "Hurry");
+  load->add_flag("--fast")->description("Hurry");
   EXPECT_EQ(After({"disk", ""}), "load\tLoad it\n");
   EXPECT_EQ(After({"disk", "load", ""}), ":files\n");
   EXPECT_EQ(After({"disk", "load", "--"}), "--output\ttable, json or raw\n--fast\tHurry\n");

@@ -350,7 +350,7 @@ TEST_F(OpenFilesTest, ThatCannotBeHadForAWhileAreNeitherDamageNorAFullDisk) {
   }
   EXPECT_GT(refused_count, kKeyCount / 2);
   absl::Status refused;
-  for (int i = 0; refused.ok(); ++i) {
+  while (refused.ok()) {
     refused = Put("other", rng_.Bytes(1000));
     if (refused.ok()) ASSERT_OK(Sync());
   }

@@ -42,7 +42,7 @@ uint64_t Reverse(uint64_t bits) {
   bits = (bits >> 1 & 0x5555555555555555) | (bits & 0x5555555555555555) << 1;
   bits = (bits >> 2 & 0x3333333333333333) | (bits & 0x3333333333333333) << 2;
   bits = (bits >> 4 & 0x0f0f0f0f0f0f0f0f) | (bits & 0x0f0f0f0f0f0f0f0f) << 4;
-  return __builtin_bswap64(bits);
+  return std::byteswap(bits);
 }
 
 // Returns the low `count` bits of `bits` in reverse order.

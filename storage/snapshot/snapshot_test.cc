@@ -316,7 +316,6 @@ TEST_F(SnapshotTest, ACrashLeavesNoneThatLooksFinishedAndIsNot) {
   ASSERT_OK_AND_ASSIGN(const SavedSnapshot whole, SaveFrom(source));
   const uint64_t call_count = fs_.call_count() - before;
   ASSERT_GT(call_count, 20u);
-  int finished_count = 0;
   int partial_count = 0;
   for (uint64_t call = 1; call <= call_count; ++call) {
     const std::unique_ptr<MemoryFileSystem> disk = start->Clone();
@@ -332,7 +331,6 @@ TEST_F(SnapshotTest, ACrashLeavesNoneThatLooksFinishedAndIsNot) {
       base::Random rng(seed);
       crashed->Crash(&rng);
       if (crashed->ListDirectory(whole.path).ok()) {
-        ++finished_count;
         ASSERT_OK(Verify(crashed.get(), whole.path)) << "call " << call << " seed " << seed;
       } else {
         ++partial_count;

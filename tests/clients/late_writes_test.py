@@ -7,7 +7,7 @@ from concurrent import futures
 import grpc
 
 from tests.clients import scenario
-from tests.harness import SLIPSTREAMD, clocks, cluster, wait_until_none
+from tests.harness import clocks, cluster, wait_until_none
 from tests.harness.nodes import SECONDS_MAX
 from tests.harness.relay import Relay
 
@@ -27,8 +27,7 @@ class LateWritesTest(scenario.DriverTestCase):
     self.addCleanup(self.relay.close)
 
   def test_a_write_that_its_link_has_held_up_undoes_no_later_one(self):
-    if scenario.flags.daemon != SLIPSTREAMD:
-      self.skipTest("nodes before 0.6.0 take a write however late it arrives")
+    self.skip_for_released_daemons("nodes before 0.6.0 take a write however late it arrives")
     db = self.client(self.relay, self.node)
     db.put(key="single", value="old")
     channel = self.enterContext(grpc.insecure_channel(self.relay.endpoint))

@@ -1,6 +1,7 @@
 #include "tests/model/event.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace slipstream::model {
 namespace {
@@ -201,6 +202,7 @@ std::string InWords(const Event& event) {
     case kRestore:
       return node + " is restored from the snapshot";
   }
+  std::unreachable();
 }
 
 std::string NodeName(int node) { return {"ABC"[node]}; }

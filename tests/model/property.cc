@@ -1,6 +1,7 @@
 #include "tests/model/property.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "tests/model/protocol.h"
 
@@ -182,6 +183,7 @@ std::optional<std::string> FindViolation(const State& state, Property property, 
     case Property::kHeal:
       return CheckHeal(state, flaw);
   }
+  std::unreachable();
 }
 
 }  // namespace slipstream::model

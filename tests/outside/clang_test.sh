@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# clang_test.sh [TARGET...]: clang 19, the compiler of Debian 13, builds the TARGETs without a
-# warning. It also finds includes without a dependency that clang 14 lets pass. The default is what
-# users build: both programs, a program with the engine, and one that links a template of Abseil.
+# clang_test.sh [TARGET...]: clang 22 builds the TARGETs without a warning, as on a Debian without
+# GCC 16. It also checks the annotations of locks, and that each include has a dependency. The
+# default is what users build: both programs, one with the engine, and one with Abseil's templates.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
@@ -9,7 +9,9 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
   //tests/outside:template_of_abseil
 
 # Stays for the next run, which builds only what has changed; `bazel clean --expunge` removes it.
-output=$(bazel info output_base)/clang-19
+output=$(bazel info output_base)/clang
+# A file of settings could give clang another C++ library than Debian's.
+debians=(--repo_env=CLANG_NO_DEFAULT_CONFIG=1 --{copt,linkopt}"=--no-default-config")
 bazel --batch --output_base="$output" build --symlink_prefix=/ --show_progress_rate_limit=20 \
-  --repo_env=CC=clang-19 --compilation_mode=fastbuild --define=unity=all --copt=-Werror \
+  --config=clang "${debians[@]}" --compilation_mode=fastbuild --define=unity=all --copt=-Werror \
   --keep_going "$@"

@@ -42,7 +42,9 @@ void FlipBits(NodeHost& host, size_t flip_count, base::Random& rng) {
   if (segments.empty()) return;
   for (size_t index = 0; index < flip_count; ++index) {
     const auto& [path, bytes] = segments[rng.Below(segments.size())];
-    node.disk->FlipBit(path, rng.Below(bytes), static_cast<int>(rng.Below(8)));
+    // Drawn first, as compilers evaluate arguments in different orders.
+    const uint64_t offset = rng.Below(bytes);
+    node.disk->FlipBit(path, offset, static_cast<int>(rng.Below(8)));
   }
 }
 

@@ -46,7 +46,7 @@ function signedPart(der: Buffer): Buffer | undefined {
 /** Returns the contents of those DER elements of a row that have the tag. */
 function inside(row: Buffer | undefined, tag: number): Buffer[] {
   const contents = [];
-  for (let at = 0; row && at < row.length; ) {
+  for (let at = 0; row && at < row.length;) {
     const first = row.readUInt8(at + 1);
     const lengthBytes = first < 0x80 ? 0 : first - 0x80;
     const begin = at + 2 + lengthBytes;

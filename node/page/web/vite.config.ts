@@ -2,11 +2,11 @@
 import { readFileSync } from "node:fs";
 import { defineConfig, type Plugin } from "vite";
 import { viteSingleFile } from "vite-plugin-singlefile";
-import { dependencies } from "./package.json";
+import manifest from "./package.json" with { type: "json" };
 
 /** Appends the licences of the libraries in the page, as these ask for. */
 function licences(): Plugin {
-  const texts = Object.keys(dependencies).map(
+  const texts = Object.keys(manifest.dependencies).map(
     (name) => `${name}\n\n${readFileSync(`node_modules/${name}/LICENSE`, "utf8").trim()}\n`,
   );
   return {

@@ -15,6 +15,6 @@ install -D "$2" "$binaries/cli/slipctl"
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 mkdir -p "$binaries/tests/faults"
 for library in tests/faults/{clock_offset,disk_trouble}; do
-  "${CXX:-clang++}" -std=c++20 -O1 -shared -fPIC "$library.cc" -o "$binaries/$library.so"
+  "${CXX:-g++}" -std=c++23 -O1 -shared -fPIC "$library.cc" -o "$binaries/$library.so"
 done
 SLIPSTREAM_BINARIES=$binaries tests/python.sh tests/faults/table/table_test.py "${@:3}"

@@ -62,7 +62,7 @@ class ContentsTest(unittest.TestCase):
         "--strip-components=1", "--directory", prefix)
     flags = run(SYSROOT / "bin/pkg-config", "--cflags", "--libs",
                 prefix / "lib/aarch64-linux-gnu/pkgconfig/slipstream.pc").split()
-    run(SYSROOT / "bin/clang", "--driver-mode=g++", "-std=c++20", "-fuse-ld=lld",
+    run(SYSROOT / "bin/clang", "--driver-mode=g++", "-std=c++23", "-fuse-ld=lld",
         "tests/outside/first_store.cc", *flags, "-o", prefix / "first_store")
     self.assertEqual(run(*EMULATOR, prefix / "first_store", new_directory()), "hello\n")
 

@@ -98,7 +98,7 @@ class ArchiveTest(harness.TestCase):
   def test_has_the_licenses_of_what_is_inside(self):
     documents = unpacked_archive() / "share/doc/slipstream"
     for package in ("libabsl-dev", "libevent-dev", "libgrpc-dev", "libhiredis-dev", "libisal2",
-                    "liblua5.1-0-dev", "libspdlog-dev", "libssl-dev", "libstdc++-12-dev"):
+                    "liblua5.1-0-dev", "libspdlog-dev", "libssl-dev", "libstdc++"):
       self.assertIn("Copyright", (documents / "third-party" / package).read_text())
     for name in ("LICENSE", "common-licenses/Apache-2.0", "common-licenses/GPL-3"):
       self.assertTrue((documents / name).is_file(), name)

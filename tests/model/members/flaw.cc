@@ -1,5 +1,7 @@
 #include "tests/model/members/flaw.h"
 
+#include <utility>
+
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 
@@ -26,7 +28,7 @@ absl::string_view InWords(Violation violation) {
     case Violation::kNoRest:
       return "the cluster does not come to rest";
   }
-  __builtin_unreachable();
+  std::unreachable();
 }
 
 absl::Span<const BrokenRule> BrokenRules() {

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(first_store CXX)
 
 find_package(Slipstream 0.1 REQUIRED)
