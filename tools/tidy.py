@@ -49,7 +49,6 @@ class Ban(NamedTuple):
   pattern: str
   message: str
   where: str = CPP
-  allowed: frozenset[str] = frozenset()
 
 
 BANS = [
@@ -58,10 +57,10 @@ BANS = [
     Ban(r"\babsl::Now\(|\bstd::chrono::\w+_clock\b", "take the time as an argument", where=CORE),
     Ban(r"\b(SleepFor|sleep_for|sleep_until|u?sleep|nanosleep)\(", "wait for the event itself",
         where=TESTS),
-    # Abseil's timed waits, and deadlines of that clock, come late when the clock is set back.
+    # Abseil's timed waits, and deadlines of that clock, come late when the clock is set back. So do
+    # those of some builds of the C++ library.
     Ban(r"\b[A-Z]\w*With(Timeout|Deadline)\(|\bwait_(for|until)\(|\bset_deadline\(absl::",
-        "wait by the steady clock: node/threads/steady_condition.h", where=PROGRAMS_BUT_TESTS,
-        allowed=frozenset({"node/threads/steady_condition.cc"})),
+        "wait by the steady clock: node/threads/steady_condition.h", where=PROGRAMS_BUT_TESTS),
     # These return a share in what another thread replaces. A temporary gives it up too early.
     Ban(r"(\bfor \([^;{]* :|(&|string_view) \w+ =)\s[\w.>*-]*"
         r"\b(view|view\.Get|credentials)\(\)(\.runs)?->",
@@ -166,7 +165,7 @@ def check_cpp(path: str, text: str) -> Iterator[tuple[int, str]]:
 
   code = COMMENT_OR_LITERAL.sub(blank, text)
   for ban in BANS:
-    if re.match(ban.where, path) and path not in ban.allowed:
+    if re.match(ban.where, path):
       for match in re.finditer(ban.pattern, code):
         yield code.count("\n", 0, match.start()) + 1, f"{match.group()}: {ban.message}"
 

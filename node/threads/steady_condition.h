@@ -4,6 +4,7 @@
 #define SLIPSTREAM_NODE_THREADS_STEADY_CONDITION_H_
 
 #include <condition_variable>
+#include <mutex>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/synchronization/mutex.h"
@@ -22,10 +23,12 @@ class SteadyCondition {
   // Lets those who wait look again. To be called after each change that they may wait for. Under
   // their mutex, unless this object is sure to outlive the call; that spares them a wait for the
   // mutex.
-  void Notify() { changed_.notify_all(); }
+  void Notify();
 
  private:
-  std::condition_variable_any changed_;
+  // Held from before a waiter frees its own mutex until it waits, so that it misses no Notify.
+  std::mutex wait_mutex_;
+  std::condition_variable changed_;
 };
 
 }  // namespace slipstream::node

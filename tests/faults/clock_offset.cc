@@ -79,7 +79,7 @@ extern "C" __attribute__((no_sanitize("address"))) long syscall(long number, ...
   return NextSyscall()(number, words[0], words[1], words[2], words[3], words[4], words[5]);
 }
 
-// The standard library waits so for a time of the steady clock.
+// SteadyCondition waits so for a time of the steady clock.
 extern "C" int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex,
                                       clockid_t clock, const timespec* deadline) {
   static const auto next = reinterpret_cast<decltype(&pthread_cond_clockwait)>(
