@@ -508,7 +508,10 @@ class MixedMomentsTest : public ::testing::Test {
   bool changed_ = false;
 };
 
-TEST_F(MixedMomentsTest, RootTriesAgain) { EXPECT_EQ(tree_.Root(), source_.RootByDefinition()); }
+TEST_F(MixedMomentsTest, RootTriesAgain) {
+  const base::Digest root = tree_.Root();  // The source changes meanwhile.
+  EXPECT_EQ(root, source_.RootByDefinition());
+}
 
 TEST_F(MixedMomentsTest, ProveTriesAgain) {
   ASSERT_OK_AND_ASSIGN(const Tree::RootedProof proved, tree_.Prove(middle_));

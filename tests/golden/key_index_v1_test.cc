@@ -99,9 +99,15 @@ std::string TakeBytes(absl::string_view& bytes, size_t count) {
   return taken;
 }
 
+// Takes the checksum of all that follows it.
+void ExpectChecksum(absl::string_view& bytes) {
+  const uint64_t checksum = TakeNumber(bytes, 4);
+  EXPECT_EQ(checksum, base::Crc32c(bytes));
+}
+
 // Appends the keys of `block` to `keys`.
 void ReadBlock(absl::string_view block, std::vector<Said>& keys) {
-  EXPECT_EQ(TakeNumber(block, 4), base::Crc32c(block));
+  ExpectChecksum(block);
   std::string key;
   while (!block.empty()) {
     key.resize(TakeShortNumber(block));
@@ -115,7 +121,7 @@ TEST(KeyIndexV1Test, TheGoldenRunIsWhatItsPageSays) {
   const std::string file = ReadGolden(kRunName);
   absl::string_view header = absl::string_view(file).substr(0, 4096);
   EXPECT_EQ(TakeBytes(header, 8), "SLIPKEYS");
-  EXPECT_EQ(TakeNumber(header, 4), base::Crc32c(header));
+  ExpectChecksum(header);
   EXPECT_EQ(TakeNumber(header, 4), 1u) << "format_version";
   EXPECT_EQ(TakeNumber(header, 8), kIdentity.node_id);
   EXPECT_EQ(TakeNumber(header, 8), kIdentity.run_number);
@@ -145,7 +151,7 @@ TEST(KeyIndexV1Test, TheGoldenCatalogIsWhatItsPageSays) {
   const std::string file = ReadGolden(kKeyCatalogFileName);
   absl::string_view rest = file;
   EXPECT_EQ(TakeBytes(rest, 8), "SLIPKCAT");
-  EXPECT_EQ(TakeNumber(rest, 4), base::Crc32c(rest));
+  ExpectChecksum(rest);
   EXPECT_EQ(TakeNumber(rest, 4), 1u) << "format_version";
   EXPECT_EQ(TakeNumber(rest, 8), kIdentity.node_id);
   EXPECT_EQ(TakeNumber(rest, 8), 2u) << "next_run_number";
