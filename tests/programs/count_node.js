@@ -33,7 +33,8 @@ function makeNodeRedis() {
       sentinelRootNodes: nodes,
       nodeClientOptions: { ...access, pingInterval: 1000 },
       sentinelClientOptions: { ...access, pingInterval: 1000 },
-      scanInterval: 1000,
+      // A search that outlasts this interval begins again, and holds up all commands.
+      scanInterval: 5000,
     })
     .on("error", () => {})
     .connect();
