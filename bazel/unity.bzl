@@ -1,7 +1,7 @@
 """Unity builds: files are joined, so that the compiler reads their headers once."""
 
 # How many test files a group has at most, on average.
-_GROUP_FILES_MAX = 9
+_GROUP_FILES_MAX = 18
 
 # All of a test file stands in its anonymous namespace. This puts a namespace with the file's name
 # around that one, so that two files may use the same names.

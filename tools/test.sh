@@ -97,9 +97,13 @@ targets() {
   echo "--target_pattern_file=$work/targets"
 }
 
-# As `targets`, for all that builds: //... lacks the tests beyond the default tier.
+tier_targets() {
+  targets 'deterministic|other|integration|solo'
+}
+
+# With all else that builds. //... alone lacks the tests beyond the default tier.
 all_targets() {
-  targets '.*'
+  tier_targets
   echo //... >>"$work/targets"
 }
 
@@ -108,7 +112,7 @@ build() {
     # With the benchmarks and other programs that no test runs.
     count_bazel build "${bazel_flags[@]}" "$(all_targets)"
   else
-    count_bazel build "${bazel_flags[@]}" "$(targets 'deterministic|other|integration|solo')"
+    count_bazel build "${bazel_flags[@]}" "$(tier_targets)"
   fi
 }
 

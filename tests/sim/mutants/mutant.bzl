@@ -100,7 +100,7 @@ def mutant_test(name, source, right, wrong, breaks, first_seed = 1, kind = "shor
         size = "medium",
         args = [kind, str(first_seed)] + ["'%s'" % invariant for invariant in breaks],
         copts = ["-w"],  # A fault leaves things unused.
-        tags = ["all_only", "deterministic", "sim"],
+        tags = ["deterministic", "release_only", "sim"],
         deps = [":mutant_main"] + _INCLUDED + deps,
     )
     if first_seed > _TESTED_SEED_COUNT:
@@ -128,6 +128,6 @@ def unit_mutant_test(name, source, right, wrong, test, fails, deps = []):
         args = ["'--gtest_filter=%s'" % fails],
         copts = ["-w"],
         layering_check = False,  # The file includes what only its own folder may.
-        tags = ["all_only", "deterministic"],
+        tags = ["deterministic", "release_only"],
         deps = [":unit_mutant_main", "//" + source.rpartition("/")[0]] + deps,
     )
