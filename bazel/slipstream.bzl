@@ -61,6 +61,9 @@ OWN_CPP_LIBRARY = ["-l:libstdc++.a", "-Wl,--exclude-libs,libstdc++.a"] if GCC_VE
 # How a compiler is given a set of //bazel/precompiled. GCC looks for NAME.h.gch beside NAME.h.
 _PRECOMPILED = "-include-pch %s.pch" if CLANG_VERSION else "-include %s.h"
 
+# Debian's Abseil counts on a header that the C++ library of GCC 16 no longer includes for it.
+_NOT_PRECOMPILED = ["-include cstdint"] if GCC_VERSION else []
+
 # There is no -march: the programs run on every processor of their architecture. OpenSSL and ISA-L
 # choose the instructions for SHA-256 and CRC32C at run time.
 _COPTS = _LANGUAGE + _SYMBOLS + _WARNINGS
@@ -114,13 +117,13 @@ def _compilation(copts, deps, kind = "", precompiled = True):
     deps = _with_everyday(deps)
     in_bazel = native.package_name().split("/")[0] == "bazel"
     if not precompiled or _ROOT or in_bazel:
-        return {"copts": copts, "deps": deps}
+        return {"copts": copts + _NOT_PRECOMPILED, "deps": deps}
     wire = [dep for dep in deps if dep.endswith(("grpc", "_cc_proto", "/rpc", ":test_server"))]
     headers = ("grpc" if wire else "everyday") + kind
     return {
         "copts": copts + select({
             "//bazel/precompiled:on": [_PRECOMPILED % ("$(BINDIR)/bazel/precompiled/" + headers)],
-            "//conditions:default": [],
+            "//conditions:default": _NOT_PRECOMPILED,
         }),
         "deps": deps + select({
             "//bazel/precompiled:on": ["//bazel/precompiled:" + headers],
@@ -383,7 +386,7 @@ def slipstream_cc_fuzz_test(
             "//bazel/fuzz:libfuzzer": ["-max_total_time=10"],
             "//conditions:default": ["$(locations %s)" % file for file in corpus],
         }),
-        copts = _COPTS + copts,
+        copts = _COPTS + _NOT_PRECOMPILED + copts,
         data = corpus,
         features = _FEATURES,
         linkopts = select({

@@ -71,17 +71,10 @@ def _compiler_headers(ctx, clang):
     packaged = ctx.execute(query + ["libclang-common-%s-dev" % clang]).stdout.splitlines()
     return [file for file in headers if file in packaged] or headers
 
-def _cpp_library_headers(ctx):
-    """Returns the headers of the C++ library, which need not be a package of Debian."""
-    search = ask_compiler(ctx, "-E", "-v", "-x", "c++", "/dev/null").stderr.splitlines()
-    folders = [line.strip() for line in search if line.startswith(" /") and "/c++" in line]
-    folders = [str(ctx.path(folder).realpath) for folder in folders if " " not in folder]
-    return ctx.execute(["find"] + folders + ["-type", "f"]).stdout.splitlines() if folders else []
-
 def _write_module_map(ctx, packages, clang):
     """Lists the system's headers that layering_check lets every file include."""
     files = ctx.execute(["dpkg-query", "--listfiles"] + packages).stdout.splitlines()
-    files += _compiler_headers(ctx, clang) + _cpp_library_headers(ctx)
+    files += _compiler_headers(ctx, clang)
     folders = {file.rpartition("/")[0]: None for file in files}
     headers = {file: None for file in files if "/include/" in file and file not in folders}
     lines = ['  textual header "%s"\n' % file for file in sorted(headers) if file.startswith("/")]

@@ -10,8 +10,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
 # Stays for the next run, which builds only what has changed; `bazel clean --expunge` removes it.
 output=$(bazel info output_base)/clang
-# A file of settings could give clang another C++ library than Debian's.
-debians=(--repo_env=CLANG_NO_DEFAULT_CONFIG=1 --{copt,linkopt}"=--no-default-config")
 bazel --batch --output_base="$output" build --symlink_prefix=/ --show_progress_rate_limit=20 \
-  --config=clang "${debians[@]}" --compilation_mode=fastbuild --define=unity=all --copt=-Werror \
+  --config=clang --compilation_mode=fastbuild --define=unity=all --copt=-Werror \
   --keep_going "$@"
