@@ -16,6 +16,7 @@
 #include <type_traits>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "cli/lock/boot_clock.h"
 #include "cli/lock/descendants.h"
 #include "cli/terminal/shell.h"
