@@ -75,6 +75,8 @@ void Fence::Store(const Pairing& pairing, Executor::Task then) {
                           .is_urgent = true};
   stored_ = batch.writes;
   const auto take = [this, pairing, then = std::move(then)](const MirrorSide::Written&) {
+    if (!pairing_.has_value() || pairing_->anchor.generation != pairing.anchor.generation)
+      state_.needs_generation = false;
     pairing_ = state_.last_pairing = pairing;
     then();
   };

@@ -25,11 +25,18 @@ namespace {
 // One edge and its hub, whose time moves only when told.
 class FollowerTest : public testing::Test, MirrorHost, Executor {
  protected:
-  FollowerTest() {
-    const Anchor anchor{.direction = MirrorDirection::kUpload, .id = 1, .keeps = true};
+  explicit FollowerTest(const Anchor& anchor = {
+                            .direction = MirrorDirection::kUpload, .id = 1, .keeps = true}) {
     hub_.Set(AnchorKeyOf("up/"), KeyContent{ToString(anchor)});
-    Pass(absl::Seconds(5));
+    Restart();
     for (int count = 0; count < 5; ++count) PutAndPassASecond();
+  }
+
+  void Restart() {
+    mirror_.emplace(
+        MirrorOptions{.mirrored = {MirrorDirection::kUpload, "up/"}, .heartbeat = absl::Hours(1)},
+        static_cast<MirrorHost*>(this), base::Random(1));
+    Pass(absl::Seconds(5));
   }
 
   std::string PutAndPassASecond() {
@@ -44,6 +51,10 @@ class FollowerTest : public testing::Test, MirrorHost, Executor {
 
   uint64_t GenerationAtHub() const {
     return ParseAnchor(hub_.Get(AnchorKeyOf("up/")).value().value).value().generation.count;
+  }
+
+  Pairing StoredPairing() const {
+    return ParsePairing(edge_.Get(PairingKeyOf("up/")).value().value).value();
   }
 
   void Pass(absl::Duration duration) {
@@ -65,9 +76,8 @@ class FollowerTest : public testing::Test, MirrorHost, Executor {
   MirrorSide::Reply<MirrorSide::News> watcher_;
   size_t digest_count_ = 0;  // The ranges that the hub has hashed.
   int sync_count_ = 0;
-  Mirror mirror_{{.mirrored = {MirrorDirection::kUpload, "up/"}, .heartbeat = absl::Hours(1)},
-                 this,
-                 base::Random(1)};
+  bool wants_floor_ = false;
+  absl::optional<Mirror> mirror_;
 
  private:
   class Edge : public MemorySide {
@@ -92,6 +102,9 @@ class FollowerTest : public testing::Test, MirrorHost, Executor {
       std::erase_if(found.writes, [after](const auto& write) { return write.hlc <= after; });
       reply(found);
     }
+    Facts facts() const override {
+      return {.wants_floor = test_.wants_floor_, .grace = absl::Seconds(1)};
+    }
 
    private:
     FollowerTest& test_;
@@ -107,7 +120,10 @@ class FollowerTest : public testing::Test, MirrorHost, Executor {
       for (const storage::ListRange& range : ranges) {
         if (range.first.size() > 100) return reply(absl::InvalidArgumentError("too long"));
       }
-      MemorySide::Digest(std::move(ranges), level, reply);
+      MemorySide::Digest(std::move(ranges), level, [&](absl::StatusOr<RangeDigests> digests) {
+        digests->clock = test_.now_;
+        reply(std::move(digests));
+      });
     }
 
    private:
@@ -134,7 +150,7 @@ TEST_F(FollowerTest, SyncsOnceForEachBatch) {
 
 TEST_F(FollowerTest, StoresItsProgressTwoIntervalsAfterTheLastBatch) {
   Pass(absl::Seconds(1));
-  const Pairing stored = ParsePairing(edge_.Get(PairingKeyOf("up/")).value().value).value();
+  const Pairing stored = StoredPairing();
   EXPECT_TRUE(stored.is_confirmed);
   EXPECT_EQ(stored.copied_hlc, written_.back().hlc);
 }
@@ -152,7 +168,7 @@ TEST_F(FollowerTest, NoticesBeforeThenThatTheHubHasLostTheLastBatch) {
   const MemoryKeys old_copy = hub_;
   const std::string key = PutAndPassASecond();
   hub_ = old_copy;
-  mirror_.StartOver();
+  mirror_->StartOver();
   Pass(absl::Seconds(5));
   EXPECT_TRUE(hub_.Get(key).has_value());
 }
@@ -160,7 +176,7 @@ TEST_F(FollowerTest, NoticesBeforeThenThatTheHubHasLostTheLastBatch) {
 TEST_F(FollowerTest, SendsAgainWhatAHistoryHasLostWhileItWasAway) {
   Pass(absl::Seconds(5));
   hub_.Set(written_[2].key, absl::nullopt);
-  mirror_.StartOver();
+  mirror_->StartOver();
   Pass(absl::Seconds(5));
   EXPECT_TRUE(hub_.Get(written_[2].key).has_value());
 }
@@ -169,7 +185,7 @@ TEST_F(FollowerTest, ChecksAHistoryByOneDigestIfNeitherSideHasChanged) {
   for (const auto& each : written_) hub_.Set(each.key + "/earlier", KeyContent{"v"});
   const auto count_digests = [this] {
     digest_count_ = 0;
-    mirror_.StartOver();
+    mirror_->StartOver();
     Pass(absl::Seconds(5));
     return digest_count_;
   };
@@ -181,10 +197,46 @@ TEST_F(FollowerTest, ChecksAHistoryWithAKeyThatIsTooLongForABound) {
   const std::string key = "up/" + std::string(100, 'z');
   edge_.Set(key, KeyContent{"v"});
   written_.push_back({.key = key, .hlc = 1, .digest = base::DigestOfValue("v")});
-  mirror_.StartOver();
+  mirror_->StartOver();
   Pass(absl::Seconds(5));
   EXPECT_TRUE(hub_.Get(key).has_value());
-  EXPECT_EQ(mirror_.Report().phase, MirrorPhase::kFollowing);
+  EXPECT_EQ(mirror_->Report().phase, MirrorPhase::kFollowing);
+}
+
+// An upload without --keep, whose edge has put and deleted a key, and restarts before its next
+// link.
+class RestartedUploadTest : public FollowerTest {
+ protected:
+  RestartedUploadTest() : FollowerTest({.direction = MirrorDirection::kUpload, .id = 1}) {
+    Pass(absl::Seconds(5));
+    generation_before_ = GenerationAtHub();
+    deleted_ = tombstones_["up/unsent"] = base::HlcFromTime(now_);
+    Restart();
+    watcher_(MirrorSide::News{.moment = deleted_});
+    Pass(absl::Minutes(11));  // An idle upload stores its pairing every ten minutes.
+  }
+
+  uint64_t generation_before_ = 0;
+  base::Hlc deleted_ = 0;
+};
+
+TEST_F(RestartedUploadTest, KeepsItsGenerationAndItsMarkWhileItIsIdle) {
+  EXPECT_EQ(mirror_->Report().phase, MirrorPhase::kFollowing);
+  EXPECT_EQ(GenerationAtHub(), generation_before_);
+  EXPECT_LT(StoredPairing().copied_hlc, deleted_);
+}
+
+TEST_F(RestartedUploadTest, RaisesItsMarkWithItsNextBatch) {
+  PutAndPassASecond();
+  Pass(absl::Seconds(5));
+  EXPECT_EQ(StoredPairing().copied_hlc, written_.back().hlc);
+}
+
+TEST_F(RestartedUploadTest, TakesAGenerationAndRaisesItsMarkWhenCollectionWaits) {
+  wants_floor_ = true;
+  Pass(absl::Seconds(20));
+  EXPECT_EQ(GenerationAtHub(), generation_before_ + 1);
+  EXPECT_EQ(StoredPairing().copied_hlc, deleted_);
 }
 
 }  // namespace

@@ -139,7 +139,10 @@ void Mirror::WatchEdge() {
   edge_->Watch(mirrored().range(), [this](absl::StatusOr<MirrorSide::News> news) {
     SLIP_CHECK_OK(news.status());  // The edge's watch is within this process.
     if (news->fell_behind) return WatchEdge();
-    if (news->is_first) state_.dirty.MarkIncomplete();
+    if (news->is_first) {
+      state_.dirty.MarkIncomplete();
+      state_.needs_generation = true;
+    }
     NoteNews(*std::move(news), mirrored().uploads() ? SideRole::kOwner : SideRole::kCopy, state_);
     if (run_ != nullptr && !pause_.has_value()) run_->Step();
   });

@@ -20,15 +20,17 @@ constexpr uint64_t kSteadyIntervals = 4;
 }  // namespace
 
 void UploadFollower::OnTick(const EdgeSide::Facts& facts) {
-  const bool awaits_proof = !state_.keeps && state_.needs_proof;
+  const bool awaits_proof = !state_.keeps && (state_.needs_proof || state_.needs_generation);
   is_proof_due_ =
       awaits_proof && facts.wants_floor && proof_ < Proof::kAsking && proof_retry_.Tick();
 }
 
 void UploadFollower::OnAgreed(base::Hlc reached) {
   NoteAgreement();
+  // No search finds the delete of a key that the hub lacks, so no batch takes a generation for it.
+  if (state_.keeps || !state_.needs_generation) state_.copied = std::max(state_.copied, reached);
   // Whatever was collected has been pruned by now.
-  state_.copied = std::max({state_.copied, reached, sides_.edge.facts().floor});
+  state_.copied = std::max(state_.copied, sides_.edge.facts().floor);
   if (proof_ == Proof::kSearching) {
     state_.needs_proof = search_.has_missed_damage();
     proof_ = Proof::kFenced;
@@ -106,7 +108,8 @@ void UploadFollower::Prove() {
     AskAllVoters();
     end();
   };
-  if (std::exchange(proof_, Proof::kAsking) == Proof::kFenced) return ask();
+  const bool is_fenced = std::exchange(proof_, Proof::kAsking) == Proof::kFenced;
+  if (is_fenced && !state_.needs_generation) return ask();
   has_uploaded_ = true;
   fence_.Advance(ask);
 }
