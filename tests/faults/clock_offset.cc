@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <cerrno>
 #include <cstdarg>
 #include <cstdint>
 #include <cstdlib>
@@ -70,13 +71,18 @@ extern "C" __attribute__((no_sanitize("address"))) long syscall(long number, ...
   va_start(arguments, number);
   for (long& word : words) word = va_arg(arguments, long);
   va_end(arguments);
-  timespec deadline = {};
-  if (number == SYS_futex && (words[1] & FUTEX_CMD_MASK) == FUTEX_WAIT_BITSET && words[3] != 0) {
-    deadline = ForKernel(*reinterpret_cast<const timespec*>(words[3]),
-                         (words[1] & FUTEX_CLOCK_REALTIME) != 0 ? CLOCK_REALTIME : CLOCK_MONOTONIC);
-    words[3] = reinterpret_cast<long>(&deadline);
+  if (number != SYS_futex || (words[1] & FUTEX_CMD_MASK) != FUTEX_WAIT_BITSET || words[3] == 0)
+    return NextSyscall()(number, words[0], words[1], words[2], words[3], words[4], words[5]);
+  const timespec asked = *reinterpret_cast<const timespec*>(words[3]);
+  const clockid_t clock = (words[1] & FUTEX_CLOCK_REALTIME) != 0 ? CLOCK_REALTIME : CLOCK_MONOTONIC;
+  while (true) {
+    const timespec deadline = ForKernel(asked, clock);
+    const long result =
+        NextSyscall()(number, words[0], words[1], words[2], &deadline, words[4], words[5]);
+    // As in the kernel, a wait goes on if its clock was set back meanwhile.
+    if (result == 0 || errno != ETIMEDOUT || ForKernel(asked, clock).tv_sec <= deadline.tv_sec)
+      return result;
   }
-  return NextSyscall()(number, words[0], words[1], words[2], words[3], words[4], words[5]);
 }
 
 // SteadyCondition waits so for a time of the steady clock.

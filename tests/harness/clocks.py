@@ -15,15 +15,25 @@ EAGER = ("--expired-grace=1s", "--segment-bytes=4280320", "--compression=none")
 _LIBRARY = Path(harness.SLIPSTREAMD).parents[1] / "tests/faults/clock_offset.so"
 
 
+def with_own_clock(clock: Path, command: tuple) -> tuple:
+  """Returns a command whose wall clock is right until `write_clock` changes the file `clock`."""
+  clock.touch()
+  write_clock(clock, 0)
+  return ("/usr/bin/env", f"LD_PRELOAD={_LIBRARY}", f"CLOCK_OFFSET_FILE={clock}",
+          "ASAN_OPTIONS=verify_asan_link_order=0", *command)
+
+
+def write_clock(clock: Path, ahead_seconds: int):
+  with open(clock, "r+b") as file:
+    file.write(struct.pack("q", ahead_seconds))
+
+
 def set_clock(node: Node, ahead_seconds: int):
   """The first call for a node comes before its start."""
   clock = Path(node.directory + ".clock")
   if not clock.exists():
-    clock.touch()
-    node.program = ("/usr/bin/env", f"LD_PRELOAD={_LIBRARY}", f"CLOCK_OFFSET_FILE={clock}",
-                    "ASAN_OPTIONS=verify_asan_link_order=0", *node.program)
-  with open(clock, "r+b") as file:
-    file.write(struct.pack("q", ahead_seconds))
+    node.program = with_own_clock(clock, node.program)
+  write_clock(clock, ahead_seconds)
 
 
 def set_clock_right(node: Node):
