@@ -114,6 +114,7 @@ absl::Status NodeCursor::CheckConsistency(const Connector::Reached& node) const 
 }
 
 void NodeCursor::Use(const std::shared_ptr<grpc::Channel>& channel) {
+  node::ResetConnectionsAtClose(endpoint_);
   generation_ = connector_->generation();
   kv_ = v1::KvService::NewStub(channel);
   admin_ = v1::AdminService::NewStub(channel);

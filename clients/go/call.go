@@ -45,7 +45,7 @@ type visit[T any] struct {
 const lastRefusalTime = 500 * time.Millisecond
 
 const (
-	// A write that another may overtake must arrive within its head start, and within this time.
+	// A write that may be repeated must arrive within its head start, and within this time.
 	arrivalTimeMax = 5 * time.Second
 	// After a write has come late, clocks or the link make such a bound useless for this time.
 	unboundTime = 10 * time.Second
@@ -192,8 +192,9 @@ func (c *call[T]) step(v *visit[T]) *visit[T] {
 		return v
 	}
 	ctx := c.ctx
-	if c.effect == repeatable && len(c.pool.endpoints) > 1 && c.isBound() {
-		v.arriveBy = v.sentAt.Add(shorter(c.turns.headStart, arrivalTimeMax))
+	if c.effect == repeatable && c.isBound() {
+		bound := shorter(c.turns.headStart, arrivalTimeMax)
+		v.arriveBy = v.sentAt.Add(shorter(bound, c.end.Sub(v.sentAt)))
 		ctx = metadata.AppendToOutgoingContext(
 			ctx, "slipstream-arrive-by", strconv.FormatInt(v.arriveBy.UnixMilli(), 10))
 	}

@@ -10,6 +10,10 @@ namespace slipstream::node {
 // through. Closing it would not do, as the kernel would still deliver that data when it can.
 void ResetStuckConnections(const std::string& endpoint);
 
+// Has each present TCP connection to that port end with a reset, which drops what has not got
+// through. That holds however the process ends.
+void ResetConnectionsAtClose(const std::string& endpoint);
+
 }  // namespace slipstream::node
 
 #endif  // SLIPSTREAM_NODE_SOCKETS_STUCK_CONNECTIONS_H_

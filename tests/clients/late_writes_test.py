@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""No copy of a write takes effect after its call has succeeded at another node."""
+"""No copy of a write takes effect after its call has ended."""
 
 import time
 from concurrent import futures
@@ -44,6 +44,22 @@ class LateWritesTest(scenario.DriverTestCase):
     db.put_many(pairs=[["single", "second"], ["many", "second"]])
     get(request, timeout=SECONDS_MAX)  # It takes the same way, so the writes are there by then.
     self.assertEqual([self.node.get(key).value for key in (b"single", b"many")], [b"second"] * 2)
+
+  def test_a_write_that_has_timed_out_at_the_only_endpoint_undoes_no_later_one(self):
+    self.skip_for_released_daemons("nodes before 0.6.0 take a write however late it arrives")
+    db = self.client(self.relay)
+    db.put(key="key", value="old")
+    channel = self.enterContext(grpc.insecure_channel(self.relay.endpoint))
+    get = channel.unary_unary("/slipstream.v1.KvService/Get")
+    request = cluster.kv.GetRequest(key=b"key").SerializeToString()
+    get(request, timeout=SECONDS_MAX)
+
+    self.relay.round_trip_seconds = 6
+    with self.assert_fails("OutcomeUnknown", "OUTCOME_UNKNOWN"):
+      db.put(key="key", value="first", timeout=1)
+    self.node.put(b"key", b"second")
+    get(request, timeout=SECONDS_MAX)  # It takes the same way, so the write is there by then.
+    self.assertEqual(self.node.get(b"key").value, b"second")
 
   def test_a_write_whose_link_keepalive_gives_up_returns_once_no_node_would_take_it(self):
     db = self.client(self.relay, self.node)

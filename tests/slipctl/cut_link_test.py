@@ -6,28 +6,57 @@ import subprocess
 from tests import harness
 from tests.harness import cluster, nodes
 
+ROWS = b"".join(b"row/%d\tvalue\n" % number for number in range(50_000))
+
 
 class CutLinkTest(nodes.NetworkTestCase):
 
-  def test_an_import_takes_back_what_waits_for_the_node_that_it_has_left(self):
+  def start_import_and_cut_first_node(self) -> subprocess.Popen:
     n1, n2, _ = self.start_cluster()
-    address = n1.endpoint.partition(":")[0]
+    self.address = n1.endpoint.partition(":")[0]
     command = [harness.SLIPCTL, "import", "--format=tsv", "--keep-going", "--timeout=5s",
                f"--tls-dir={self.tls_dir}", f"--endpoint={n1.endpoint},{n2.endpoint}"]
-    rows = b"".join(b"row/%d\tvalue\n" % number for number in range(50_000))
-    with subprocess.Popen(command, stdin=subprocess.PIPE, env=harness.environment()) as load:
-      load.stdin.write(rows)
-      load.stdin.flush()
-      cluster.wait_for_outcome("OK", n2.get, b"row/0")
-      rule = ("iif", "lo", "to", address, "blackhole")
-      subprocess.run(["ip", "rule", "add", *rule], check=True)
-      self.addCleanup(subprocess.run, ["ip", "rule", "delete", *rule], check=True)
-      load.communicate(rows + b"last\tvalue\n", timeout=2 * nodes.SECONDS_MAX)
-    self.assertEqual(load.returncode, 0)
-    self.assertEqual(n2.get(b"last").value, b"value")
+    load = self.enterContext(
+        subprocess.Popen(command, stdin=subprocess.PIPE, env=harness.environment()))
+    load.stdin.write(ROWS)
+    load.stdin.flush()
+    cluster.wait_for_outcome("OK", n2.get, b"row/0")
+    rule = ("iif", "lo", "to", self.address, "blackhole")
+    subprocess.run(["ip", "rule", "add", *rule], check=True)
+    self.addCleanup(subprocess.run, ["ip", "rule", "delete", *rule], check=True)
+    return load
+
+  def sockets(self, state: str) -> str:
+    listed = harness.run(
+        ["ss", "--tcp", "--no-header", "--processes", "state", state, "dst", self.address])
+    self.assertEqual(listed.code, 0)
+    return listed.text
+
+  def assert_nothing_is_left_to_send(self):
     # A socket that is closed but has more to send is in that state.
-    orphans = harness.run(["ss", "--tcp", "--no-header", "state", "fin-wait-1", "dst", address])
-    self.assertEqual((orphans.code, orphans.text), (0, ""))
+    self.assertEqual(self.sockets("fin-wait-1"), "")
+
+  def test_an_import_takes_back_what_waits_for_the_node_that_it_has_left(self):
+    load = self.start_import_and_cut_first_node()
+    load.communicate(ROWS + b"last\tvalue\n", timeout=2 * nodes.SECONDS_MAX)
+    self.assertEqual(load.returncode, 0)
+    self.assertEqual(self.nodes[1].get(b"last").value, b"value")
+    self.assert_nothing_is_left_to_send()
+
+  def test_a_command_that_is_killed_leaves_nothing_in_the_kernel(self):
+    load = self.start_import_and_cut_first_node()
+    load.stdin.write(ROWS[:60_000])
+    load.stdin.flush()
+
+    def has_unsent_bytes() -> bool:
+      """The second column counts them."""
+      return any(f"pid={load.pid}," in line and int(line.split()[1]) > 0
+                 for line in self.sockets("established").splitlines())
+
+    harness.wait_until(has_unsent_bytes, what="the import has written into the cut link")
+    load.kill()
+    load.wait()
+    self.assert_nothing_is_left_to_send()
 
 
 if __name__ == "__main__":

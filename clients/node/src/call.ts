@@ -12,7 +12,7 @@ const FRESH_MS = 1000;
  * would hardly be back in time, and the outcome would then be unknown.
  */
 const LAST_REFUSAL_MS = 500;
-/** A write that another may overtake must arrive within its head start, and within this time. */
+/** A write that may be repeated must arrive within its head start, and within this time. */
 const ARRIVAL_MS_MAX = 5000;
 /** After a write has come late, clocks or the link make such a bound useless for this time. */
 const UNBOUND_MS = 10_000;
@@ -40,7 +40,6 @@ export class Call<T> {
   readonly #kind: Kind;
   readonly #attempt: Attempt<T>;
   readonly #limit: Limit;
-  readonly #mayBeOvertaken: boolean;
   readonly #beginBy: number;
   readonly #repeatBy: number;
   readonly #turns: Turns;
@@ -60,9 +59,7 @@ export class Call<T> {
     // An attempt with next to no time would only turn a refusal into an unknown outcome.
     this.#beginBy = performance.now() + timeoutMs * 0.9;
     this.#repeatBy = performance.now() + timeoutMs - Math.min(timeoutMs / 4, LAST_REFUSAL_MS);
-    const endpoints = failover.begin();
-    this.#turns = new Turns(endpoints, timeoutMs);
-    this.#mayBeOvertaken = kind === "repeatable" && endpoints.length > 1;
+    this.#turns = new Turns(failover.begin(), timeoutMs);
   }
 
   /** Rejects with an error of errors.ts, or with the reason of `signal`, which is for reads. */
@@ -156,10 +153,10 @@ export class Call<T> {
   }
 
   #limitOfAttempt(): Limit {
-    if (!this.#mayBeOvertaken || performance.now() < this.#failover.unboundUntil) {
+    if (this.#kind !== "repeatable" || performance.now() < this.#failover.unboundUntil) {
       return this.#limit;
     }
-    return this.#limit.arrivingWithin(this.#arrivalMs);
+    return this.#limit.arrivingWithin(Math.min(this.#arrivalMs, this.#limit.leftMs));
   }
 
   get #arrivalMs(): number {
@@ -203,7 +200,7 @@ export class Call<T> {
     this.#failures.note(error);
     const isWrite = isSent && this.#kind !== "read";
     if (verdict.isUnknown && isWrite) this.#failures.unknown = error;
-    if (isSent && this.#mayBeOvertaken && connection.isDead) {
+    if (isSent && this.#kind === "repeatable" && connection.isDead) {
       this.#strayUntil = Math.max(this.#strayUntil, sentAt + this.#arrivalMs);
     }
     if (this.#failures.unknown && this.#kind === "once") throw this.#failures.error;

@@ -41,7 +41,7 @@ _IDLE_SECONDS_MAX = 0.01
 # A node may hold a write until shortly before its deadline, and then refuse it. A second refusal
 # would hardly be back in time, and the outcome would then be unknown.
 _LAST_REFUSAL_SECONDS = 0.5
-# A write that another may overtake must arrive within its head start, and within this time.
+# A write that may be repeated must arrive within its head start, and within this time.
 _ARRIVAL_SECONDS_MAX = 5
 # After a write has come late, clocks or the link make such a bound useless for this time.
 _UNBOUND_SECONDS = 10
@@ -186,9 +186,8 @@ class _Call(Generic[T]):
     if now >= self._begin_by and not visit.is_first:
       return None
     visit.sent_at = now
-    if (self._effect is Effect.REPEATABLE and self._connections.count > 1
-        and now >= self._failover.unbound_until):
-      visit.arrive_by = time.time() + self._arrival_seconds
+    if self._effect is Effect.REPEATABLE and now >= self._failover.unbound_until:
+      visit.arrive_by = time.time() + min(self._arrival_seconds, self._deadline - now)
     # Without a job, nothing else is sent until the outcome is known.
     return await (self._step(visit) if self._effect is Effect.ONCE else self._start(visit))
 
