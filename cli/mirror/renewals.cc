@@ -62,11 +62,10 @@ Certificates ChooseRenewed(const Certificates& certificates,
 
 // Whether an edge cannot come for a renewal, by what it was last seen with.
 bool IsLockedOut(const v1::EdgeStatus& edge, const AuthorityDirectory& authority, uint64_t now_ms) {
-  if (edge.connected()) return false;
   const std::string& issuer = edge.report().issuer_key_id();
   const bool is_issuer_dropped = authority.stage() == AuthorityDirectory::Stage::kAlone &&
                                  !issuer.empty() && issuer != authority.newest().key_id();
-  return is_issuer_dropped || edge.certificate_expires_at_ms() < now_ms;
+  return (is_issuer_dropped && !edge.connected()) || edge.certificate_expires_at_ms() < now_ms;
 }
 
 absl::Status PublishAuthority(const AuthorityDirectory& authority, Client& hub, Session& session) {
@@ -106,8 +105,10 @@ absl::StatusOr<ExitCode> PublishRenewals(const AuthorityDirectory& authority,
   Json all = Json::array();
   for (const auto& [name, certificates] : edges) {
     for (const node::Certificate* const earlier : ChooseRenewed(certificates, used_key_ids)) {
-      SLIP_ASSIGN_OR_RETURN(const node::Certificate made,
-                            authority.Renew(*earlier, valid_for, now));
+      // An older key stays the older one, so that it runs out once nobody uses it.
+      const bool is_older = earlier->begins_at() < certificates.front()->begins_at();
+      const absl::Time at = is_older ? now - absl::Seconds(1) : now;
+      SLIP_ASSIGN_OR_RETURN(const node::Certificate made, authority.Renew(*earlier, valid_for, at));
       const int64_t end_ms = absl::ToUnixMillis(made.expires_at());
       SLIP_RETURN_IF_ERROR(
           PutKey(node::RenewalKeyOf(name, made.key_id()), made.ToPem(), end_ms, *hub));
@@ -127,9 +128,7 @@ absl::StatusOr<ExitCode> PublishRenewals(const AuthorityDirectory& authority,
     const v1::EdgeStatus& edge = fleet.edges(index);
     const std::string& key_id = edge.report().certificate_key_id();
     if (key_id.empty() || (!names.empty() && !edges.contains(edge.name()))) continue;
-    const bool has_ended = edge.certificate_expires_at_ms() < fleet.clock_ms();
-    const bool is_left_out =
-        (edges.contains(edge.name()) || has_ended) && !renewed_key_ids.contains(key_id);
+    const bool is_left_out = edges.contains(edge.name()) && !renewed_key_ids.contains(key_id);
     if (is_left_out || IsLockedOut(edge, authority, fleet.clock_ms()))
       missed.push_back(LabelOfEdge(fleet, index));
   }
@@ -138,7 +137,8 @@ absl::StatusOr<ExitCode> PublishRenewals(const AuthorityDirectory& authority,
       "the certificate in use is NOT renewed at ", ListEdgeLabels(missed),
       ", as it has ended, is revoked, is of a dropped authority, or has other grants than the "
       "newest of that name\nhint: make its directory again with slipctl cert client --replace, and "
-      "copy that there; slipctl mirror remove --edge forgets an edge that is gone for good"));
+      "copy that there; if you have done so, try again once that edge has checked in; slipctl "
+      "mirror remove --edge forgets an edge that is gone for good"));
 }
 
 }  // namespace slipstream::cli

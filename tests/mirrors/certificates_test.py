@@ -44,9 +44,10 @@ class CertificatesTest(edges.MirrorTestCase):
     self.addCleanup(node.discard)
     return node.start()
 
-  def start_edge(self, name: str, directory: str, *prefixes: str) -> cluster.Node:
+  def start_edge(self, name: str, directory: str, *prefixes: str,
+                 heartbeat: str = "1s") -> cluster.Node:
     node = cluster.Node(self.path(f"{name}.data"), name=name, flags=(
-        *cluster.FLAGS, f"--hub={','.join(self.endpoints)}", "--hub-heartbeat=1s",
+        *cluster.FLAGS, f"--hub={','.join(self.endpoints)}", f"--hub-heartbeat={heartbeat}",
         f"--hub-tls-dir={self.path(directory)}", *prefixes))
     self.addCleanup(node.discard)
     return node.start()
@@ -95,10 +96,23 @@ class CertificatesTest(edges.MirrorTestCase):
     wait_until_none(
         lambda: end not in harness.slipctl("cert", "show", self.path("on the edge")).text)
 
-  def test_a_renewal_names_the_edge_whose_grants_are_outdated(self):
-    # Of certificates that begin in the same second, each counts as the newest.
+  def await_next_second(self):
+    """Of certificates that begin in the same second, each counts as the newest."""
     second = int(time.time())
     wait_until_none(lambda: int(time.time()) == second)
+
+  def test_a_renewal_leaves_out_a_replaced_key_once_the_edge_has_given_it_up(self):
+    self.await_next_second()
+    self.cert("client", "shop", *PREFIXES, f"--out={self.path('shop')}", "--replace")
+    self.await_next_second()
+    self.assertEqual(len(self.publish("-o", "json").json["published"]), 2)
+    self.writer.end()
+    self.edge.stop()
+    self.start_edge("shop", "shop", *PREFIXES)
+    wait_until_none(lambda: len(self.publish("-o", "json").json["published"]) != 1)
+
+  def test_a_renewal_names_the_edge_whose_grants_are_outdated(self):
+    self.await_next_second()
     self.cert("client", "shop", "--upload=shop/", f"--out={self.path('shop')}", "--replace")
     self.assertRegex(self.publish(code=1).error, "(?s)NOT renewed at .*shop.*--replace")
 
@@ -108,6 +122,15 @@ class CertificatesTest(edges.MirrorTestCase):
     wait_until_none(lambda: "kiosk" not in self.listed())
     kiosk.stop()
     end_ms = self.listed()["kiosk"]["certificate_expires_at_ms"]
+    wait_until_none(lambda: time.time() * 1000 <= end_ms)
+    self.assertRegex(self.publish(code=1).error, "(?s)NOT renewed at kiosk,")
+
+  def test_a_renewal_names_a_locked_out_edge_that_still_counts_as_connected(self):
+    self.cert("client", "kiosk", *PREFIXES[:1], f"--out={self.path('kiosk')}", "--valid-for=10s")
+    self.start_edge("kiosk", "kiosk", *PREFIXES[:1], heartbeat="1h")
+    wait_until_none(lambda: not self.listed().get("kiosk", {}).get("certificate_expires_at_ms"))
+    end_ms = self.listed()["kiosk"]["certificate_expires_at_ms"]
+    self.publish()  # The edge checks in too seldom to take that in time.
     wait_until_none(lambda: time.time() * 1000 <= end_ms)
     self.assertRegex(self.publish(code=1).error, "(?s)NOT renewed at kiosk,")
 
