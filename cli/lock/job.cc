@@ -7,7 +7,6 @@
 
 #include <cerrno>
 #include <csignal>
-#include <cstring>
 #include <initializer_list>
 
 #include "absl/status/status.h"
@@ -16,6 +15,7 @@
 #include "cli/lock/boot_clock.h"
 #include "cli/lock/descendants.h"
 #include "cli/lock/witness.h"
+#include "cli/terminal/shell.h"
 
 namespace slipstream::cli {
 namespace {
@@ -47,10 +47,6 @@ void HandleBy(const struct sigaction& action) {
     // What nohup or a shell has this process ignore, the command ignores too.
     if (present.sa_handler != SIG_IGN) ::sigaction(signal, &action, nullptr);
   }
-}
-
-absl::Status CannotRun(int error) {
-  return absl::UnknownError(absl::StrCat("cannot run the command: ", std::strerror(error)));
 }
 
 }  // namespace

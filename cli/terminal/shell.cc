@@ -34,10 +34,6 @@ constexpr char kGuard[] = R"(exec >/dev/null 2>&1; trap '' HUP INT TERM; running
 constexpr absl::Duration kLookPauseMin = absl::Microseconds(100);
 constexpr absl::Duration kLookPauseMax = absl::Milliseconds(20);
 
-absl::Status CannotRun(int error) {
-  return absl::UnknownError(absl::StrCat("cannot run the command: ", std::strerror(error)));
-}
-
 absl::Status Fill(int descriptor, absl::string_view bytes) {
   for (size_t done = 0; done < bytes.size();) {
     const ssize_t count =
@@ -146,6 +142,10 @@ absl::Status Await(pid_t group, const Interrupt& interrupt, absl::Duration time_
 }
 
 }  // namespace
+
+absl::Status CannotRun(int error) {
+  return absl::UnknownError(absl::StrCat("cannot run the command: ", std::strerror(error)));
+}
 
 std::vector<std::string> WithVariables(std::vector<std::string> entries,
                                        const std::map<std::string, std::string>& variables) {

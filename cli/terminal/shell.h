@@ -28,6 +28,8 @@ std::vector<std::string> WithVariables(std::vector<std::string> entries,
 // Returns `words` as exec(3) takes them. They must outlive the result.
 std::vector<char*> PointersTo(std::vector<std::string>& words);
 
+absl::Status CannotRun(int error);  // `error` is an errno.
+
 // Each command runs in a process group of its own. Not thread-safe.
 class Shell {
  public:
