@@ -39,6 +39,9 @@ class OneNodeTest(ports.RedisTestCase):
                      [b"1", "+OK", None])
     self.assertEqual(self.node.get(b"config/a").value, b"1")
 
+  def test_readonly_gets_the_error_that_redis_cli_bears_before_a_scan(self):
+    self.assertEqual(self.redis("READONLY"), "-ERR This instance has cluster support disabled")
+
   def test_a_long_row_of_sets_keeps_its_order_and_its_errors(self):
     sets = [("set", "k" * 5000 if number == 7 else "a", number) for number in range(3000)]
     replies = self.redis.pipeline(*sets, "get a")

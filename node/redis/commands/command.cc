@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "node/redis/commands/errors.h"
@@ -22,8 +23,8 @@ constexpr CommandSpec kTransactionCommands[] = {
 };
 
 // Clients and monitors try these by themselves, and do without them.
-constexpr absl::string_view kProbes[] = {"client", "cluster",  "command",  "latency",
-                                         "module", "readonly", "sentinel", "slowlog"};
+constexpr absl::string_view kProbes[] = {"client", "cluster",  "command", "latency",
+                                         "module", "sentinel", "slowlog"};
 
 // Anything else may be a secret that was typed in the wrong place, and stays out of the log.
 bool LooksLikeCommand(absl::string_view name) {
@@ -66,6 +67,9 @@ const absl::flat_hash_map<absl::string_view, const CommandSpec*>& CommandTable()
 absl::StatusOr<const CommandSpec*> FindCommand(Words words) {
   const absl::string_view name = Abridged(words[0]);
   const auto found = CommandTable().find(absl::AsciiStrToLower(name));
+  // Newer versions of redis-cli send this before a scan, and bear no other error.
+  if (found == CommandTable().end() && absl::EqualsIgnoreCase(name, "readonly"))
+    return Error("ERR This instance has cluster support disabled");
   if (found == CommandTable().end())
     return UnknownError(name,
                         absl::StrCat("ERR unknown command '", name,
