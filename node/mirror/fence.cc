@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 
@@ -141,8 +142,9 @@ absl::StatusOr<Anchor> Fence::AnchorOf(const MaybeContent& read) const {
   if (anchor.has_value() && (!mirrored_.uploads() || anchor->direction == mirrored_.direction))
     return *anchor;
   return base::WithReason(
-      absl::NotFoundError("the hub has no anchor for it; if that is the right hub, allow the "
-                          "prefix there with slipctl mirror add"),
+      absl::NotFoundError(absl::StrCat("the hub has no anchor for it; if that is the right hub, "
+                                       "allow the prefix there with slipctl mirror add",
+                                       state_.keeps ? " --keep, as it has been a history" : "")),
       kReasonNoMirror);
 }
 

@@ -13,6 +13,7 @@
 #include "base/digest.h"
 #include "base/random.h"
 #include "base/version.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "node/mirror/mirror.h"
 #include "node/mirror/state/anchor.h"
@@ -179,6 +180,13 @@ TEST_F(FollowerTest, SendsAgainWhatAHistoryHasLostWhileItWasAway) {
   mirror_->StartOver();
   Pass(absl::Seconds(5));
   EXPECT_TRUE(hub_.Get(written_[2].key).has_value());
+}
+
+TEST_F(FollowerTest, AdvisesToKeepAHistoryWhoseAnchorIsGone) {
+  hub_.Set(AnchorKeyOf("up/"), absl::nullopt);
+  Restart();
+  EXPECT_THAT(std::string(mirror_->Report().problem.message()),
+              testing::HasSubstr("mirror add --keep"));
 }
 
 TEST_F(FollowerTest, ChecksAHistoryByOneDigestIfNeitherSideHasChanged) {
