@@ -185,7 +185,7 @@ absl::Status ImportCommand::Check(ByteInput& input, const ReadOptions& options,
                          repeats.count == 1 ? " has" : " have",
                          " a key that stood above with another value, first ", pairs->place_word(),
                          " ", FormatCount(repeats.place), " that of ", pairs->place_word(), " ",
-                         FormatCount(repeats.earlier_place), "; the last value counts"));
+                         FormatCount(repeats.earlier_place), "; the last unexpired value counts"));
       }
       return input.Rewind();
     }
