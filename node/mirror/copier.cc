@@ -311,9 +311,9 @@ void Copier::PrepareFetch(size_t index) {
   KeySides& key = work_->keys[index];
   ++work_->tally.fetched;
   using Origin = Note::Origin;
-  const Origin of_empty = state_.has_served ? Origin::kFilled : Origin::kHeld;
   if (way_ != Way::kUp)
-    PrepareNote(index, {state_.stage == MirrorStage::kFilling ? of_empty : Origin::kFetched});
+    PrepareNote(index,
+                {state_.stage == MirrorStage::kFilling ? Origin::kFilled : Origin::kFetched});
   if (state_.keeps) key.at_hub->expires_at_ms = key.at_edge.content.expires_at_ms;
   work_->at_edge.lacking_keys.push_back(name);
   work_->at_edge.writes.push_back({name, std::move(key.at_hub)});

@@ -41,7 +41,6 @@ class EdgeSide : public MirrorSide {
     base::Hlc floor = 0;        // Tombstones up to this HLC may be gone.
     bool wants_floor = false;   // As FloorKeeper::wants_floor.
     absl::Duration grace = absl::InfiniteDuration();  // As ReplicaOptions::expired_grace.
-    bool is_new = false;  // This process has made the store, and the edge has no other member.
   };
 
   struct Writes {

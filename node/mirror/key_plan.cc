@@ -90,9 +90,8 @@ Deed Overrule(const KeySides& key, const PlanTerms& terms) {
   return IsOfEarlierDisk(key, terms) ? Deed::kNothing : Deed::kOverrule;
 }
 
-// The edge has held the hub's value, so its own record wins. But a value that was fetched to a
-// disk that was in use may have been put over unseen, as by a till that counts too low. A tombstone
-// may be the end of such a put.
+// The edge has held the hub's value, so its own record wins. But a value that was fetched may have
+// been put over unseen, as by a till that counts too low. A tombstone may be the end of such a put.
 Deed Succeed(const KeySides& key) { return key.may_be_unseen ? Deed::kOverrule : Deed::kNothing; }
 
 Deed PlanEdgeOnly(const KeySides& key, const PlanTerms& terms) {

@@ -301,8 +301,7 @@ EdgeSide::Facts LocalSide::facts() const {
           .damage_stamp = service_->Read().quarantined()->stamp,
           .floor = store.floor().hlc,
           .wants_floor = store.floors().wants_floor(),
-          .grace = service_->replica->options().expired_grace,
-          .is_new = store.is_new() && service_->replica->options().peers.empty()};
+          .grace = service_->replica->options().expired_grace};
 }
 
 std::vector<std::string> LocalSide::DamagedKeys(const storage::ListRange& range) const {

@@ -206,9 +206,6 @@ void MirrorRun::Follow() {
 // It takes no generation, as another disk may be the right one. The mark stays too: what the hub
 // has not had must go on looking so.
 void MirrorRun::Fetch() {
-  if (!start_.pairing.has_value())
-    state_.has_served =
-        !edge_->facts().is_new || state_.coverage.kind != Coverage::Kind::kUndecided;
   state_.keeps ? state_.Take(MergeBegan()) : state_.Take(FillBegan());
   state_.stage = FetchStageOf(start_);
   // Else its new pairing would pass for that of the first uploader.

@@ -162,8 +162,7 @@ struct MirrorState {
   bool needs_proof = true;
   // Since its last generation, the edge may have made a write that the watch has not told of.
   bool needs_generation = true;
-  bool has_served = true;  // A client may have written at this disk before its fetch.
-  base::Hlc proved = 0;    // No key that was deleted up to this HLC can show at the hub again.
+  base::Hlc proved = 0;  // No key that was deleted up to this HLC can show at the hub again.
   std::set<std::string> checked_pages = {};  // Of a history: as ValueCheck::Memory.
 };
 

@@ -22,8 +22,8 @@ namespace slipstream::node {
 
 struct Note {
   enum class Origin {
-    kHeld,     // The edge had the value already, or no client can have written before it came.
-    kFilled,   // Its stop has fetched it into a prefix without keys, at a disk that was in use.
+    kHeld,     // The edge had the value already.
+    kFilled,   // Its stop has fetched it into a prefix without keys.
     kFetched,  // Likewise, beside keys of its own.
   };
 

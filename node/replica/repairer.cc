@@ -192,7 +192,7 @@ void Repairer::BeginFullRepair(absl::Time now) {
   if (state_.epoch.number == 0 || floor != state_.store.floors().heard_hlc()) return;
   const bool is_merging = state_.store.members().saved()->is_merging;
   // A directory that nobody has added may be here by mistake: only a new one is changed.
-  const bool is_new = state_.store.engine().recovery_report().created && !is_merging;
+  const bool is_new = state_.store.is_new() && !is_merging;
   if (!is_new && state_.epoch.SeatOf(state_.store.engine().node_id()) == nullptr) return;
   bool has_source = false;
   for (const auto& [node_id, peer] : state_.peer_marks.present()) {

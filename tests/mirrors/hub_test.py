@@ -117,6 +117,16 @@ class OrderTest(HubTestCase):
     self.assert_mirrored(self.edge, self.hub)
     self.assertEqual(list(values(self.hub, b"mirror:shop/,replaced:").values()), [b"2"])
 
+  def test_so_do_those_that_a_new_disk_with_its_link_up_puts_over_or_voids(self):
+    self.edge.stop()
+    shutil.rmtree(self.edge.directory)
+    wait_for_problem(self.edge.start(), b"shop/", "this disk is new")
+    self.edge.put(b"shop/later", b"another sale")
+    self.edge.delete(b"shop/day")
+    self.ctl(self.edge, "mirror", "resume")
+    self.assert_mirrored(self.edge, self.hub)
+    self.assertEqual(list(values(self.hub, b"mirror:shop/,replaced:").values()), [b"2", b"2"])
+
   def test_the_loser_of_a_conflict_is_named_and_stays_at_the_hub_until_it_is_deleted(self):
     self.restore_edge_and_put(b"shop/total", b"3")
     self.wait_for_states("stopped")

@@ -62,7 +62,8 @@ def till_gets_a_new_disk(site: Site, workload: Workload, till: Till) -> Strike:
   till.sell_some()
 
   def nothing_was_in_conflict(_: float):
-    assert not till.taken, f"the resume has set aside {till.taken}"
+    """The till has only counted on from what it fetched, and voided."""
+    assert not till.taken_sales(), f"the resume has set aside {till.taken_sales()}"
 
   return _stopped(site)._replace(afterwards=[] if site.keeps else [nothing_was_in_conflict])
 

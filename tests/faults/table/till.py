@@ -54,6 +54,10 @@ class Till:
     self._sales = {value: key for value, key in self._sales.items() if value in at_hub}
     self._voided -= at_hub
 
+  def taken_sales(self) -> Set[bytes]:
+    """Returns the sales that were set aside although they were not voided."""
+    return self.taken & self._sales.keys()
+
   def close(self):
     self._closing.set()
     self._work.result()
