@@ -60,7 +60,7 @@ absl::Duration Consistency::Patience() const {
 
 void Consistency::AwaitMet(Then then) const {
   if (const absl::Status fit = CheckUse(); !fit.ok()) return then(fit);
-  const Service& service = service_;  // This object may be gone when Admit returns.
+  Host* const host = service_.host;  // This object and its service may be gone when Admit returns.
   auto go_on = [this, then = std::move(then)](const absl::Status& status) mutable {
     if (!status.ok()) return then(status);
     if (AwaitsWaking()) {
@@ -71,8 +71,8 @@ void Consistency::AwaitMet(Then then) const {
     }
     service_.host->RunOnReader(std::move(then));
   };
-  service.replica->Admit(given_, level_, Patience(), std::move(go_on));
-  service.host->WakeProtocol();
+  service_.replica->Admit(given_, level_, Patience(), std::move(go_on));
+  host->WakeProtocol();
 }
 
 void Consistency::NoteWritten(absl::Span<const base::Version> versions, uint64_t bytes) {

@@ -126,8 +126,9 @@ absl::StatusOr<storage::WriteResult> Service::CommitStream(
 }
 
 void Service::Await(gossip::Wait wait) const {
+  Host* const own_host = host;  // The last call of an edge may take this object along as it ends.
   replica->Await(std::move(wait));
-  host->WakeProtocol();
+  own_host->WakeProtocol();
 }
 
 }  // namespace slipstream::node

@@ -76,6 +76,10 @@ void CallHost::Complete(ExecutedWrite& write) {
   write.may_rewrite = lead_.must_rewrite && lead_.begin != 0;
 }
 
+void CallHost::OutliveThisAction() {
+  world_.scheduler.After(absl::ZeroDuration(), [self = shared_from_this()] {});
+}
+
 std::function<void()> CallHost::ActionOf(node::Then then) {
   return [self = shared_from_this(), shared = std::make_shared<node::Then>(std::move(then))] {
     (*shared)(absl::OkStatus());

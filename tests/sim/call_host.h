@@ -51,6 +51,8 @@ class CallHost : public node::Host, public std::enable_shared_from_this<CallHost
   virtual void Complete(ExecutedWrite& write);
   // All that was written has left the node.
   void AcknowledgeAll() { Acknowledge(executed_.size()); }
+  // For a call that answers. The service may still wake its host, which a daemon keeps for it.
+  void OutliveThisAction();
 
   NodeHost& host_;
   World& world_;

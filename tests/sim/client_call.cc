@@ -291,6 +291,7 @@ class ClientCall : public CallHost, public node::Client {
   }
 
   void End(const absl::Status& status) {
+    OutliveThisAction();
     host_.Record("answer", request_.writes.empty() ? 0 : request_.writes[0].id,
                  static_cast<uint64_t>(request_.level), status.message());
     if (!status.ok()) return reply_({.status = status});

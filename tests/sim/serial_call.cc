@@ -118,6 +118,7 @@ class RunningSerialCall : public CallHost, public node::Client {
       Report(absl::StrCat("\"", *value, "\", which no client wrote"));
     }
     world_.Tell(&Checker::OnLevelReached, asked_, version);
+    OutliveThisAction();
     reply_(reply);
   }
 
@@ -133,6 +134,7 @@ class RunningSerialCall : public CallHost, public node::Client {
     } else if (!absl::IsUnavailable(error) && !absl::IsFailedPrecondition(error)) {
       Report(error.ToString());
     }
+    OutliveThisAction();
     reply_({.outcome = outcome, .error = std::string(error.message())});
   }
 

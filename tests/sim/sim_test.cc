@@ -112,6 +112,11 @@ TEST(SerialSimTest, HasCallsSucceedInMostRunsAndLeadersReplacedInSeveral) {
   }
 }
 
+// In this seed a call is refused at once, from within the callback of its poll.
+TEST(SimSeedsTest, LetACallEndWhileTheServiceStillUsesItsHost) {
+  EXPECT_TRUE(KeptAllPromises(RunSimulation(28040589)));
+}
+
 TEST(SimSeedsTest, DecideEverything) {
   std::set<uint64_t> hashes;
   for (uint64_t seed = 1; seed <= 4; ++seed) {
