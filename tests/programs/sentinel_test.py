@@ -112,9 +112,10 @@ class SentinelTest(nodes.NetworkTestCase):
 
   def await_counting(self):
     goals = {name: len(counter.counts) + 20 for name, counter in self.counters.items()}
+    # Each request of Predis begins at the first Sentinel, and takes a second while that is silent.
     harness.wait_until_none(lambda: {name: counter.errors[-1:]
                                      for name, counter in self.counters.items()
-                                     if len(counter.counts) < goals[name]})
+                                     if len(counter.counts) < goals[name]}, seconds=120)
 
   def stop(self, node: cluster.Node):
     self.assertEqual(node.stop(), 0)
