@@ -30,22 +30,25 @@ GroupRun::GroupRun(Consistency* consistency, std::vector<Operation> operations)
 
 bool GroupRun::RunAtOnce() {
   const storage::Nonblocking nonblocking;
-  return consistency_.IsMet() && KeysToReadThrough().empty() && Run(Reads::kInMemory);
+  if (!consistency_.IsMet()) return false;
+  ReadView view = service_.Read();
+  return KeysToReadThrough(view).empty() && Run(Reads::kInMemory, std::move(view));
 }
 
 void GroupRun::RunRest(Then then) {
   Then run = [this, then = std::move(then)](const absl::Status& status) mutable {
-    if (status.ok()) Run(Reads::kAlsoFromDisk);
+    if (status.ok()) Run(Reads::kAlsoFromDisk, absl::nullopt);
     then(status);
   };
   const auto use =
       AccessFor(operations_) == Access::kRead ? Consistency::Use::kRead : Consistency::Use::kWrite;
+  const std::vector<absl::string_view> keys = KeysToReadThrough(service_.Read());
   // A group that has begun is not refused halfway.
-  if (!results_.empty() || (consistency_.IsMet() && KeysToReadThrough().empty())) {
+  if (!results_.empty() || (consistency_.IsMet() && keys.empty())) {
     return use == Consistency::Use::kRead ? service_.host->RunOnReader(std::move(run))
                                           : service_.host->RunOnWriter(std::move(run));
   }
-  WhenKeysAreCurrent(consistency_, KeysToReadThrough(), use,
+  WhenKeysAreCurrent(consistency_, keys, use,
                      [this, run = std::move(run)](const absl::Status& met) mutable {
                        if (met.ok()) return run(met);
                        Refuse(met);
@@ -66,7 +69,7 @@ std::vector<OperationResult> GroupRun::TakeResults() {
   return std::move(results_);
 }
 
-bool GroupRun::Run(Reads reads) {
+bool GroupRun::Run(Reads reads, absl::optional<ReadView> view) {
   while (results_.size() < operations_.size()) {
     const Operation& operation = operations_[results_.size()];
     // What the engine would say, but of one operation: it refuses a run of writes as a whole.
@@ -76,23 +79,26 @@ bool GroupRun::Run(Reads reads) {
     }
     if (operation.kind != Operation::Kind::kGet) {
       Gather(operation);
+      view.reset();
       continue;
     }
     if (!WriteGathered()) return false;  // So that the get sees them.
-    if (auto known = service_.Read().GetInMemory(operation.key)) {
+    if (!view.has_value()) view.emplace(service_.Read());
+    if (auto known = view->GetInMemory(operation.key)) {
       AnswerGet(*std::move(known));
     } else if (reads == Reads::kInMemory) {
       return false;
     } else {
       GetConsecutive();
+      view.reset();
     }
   }
   return WriteGathered();
 }
 
-std::vector<absl::string_view> GroupRun::KeysToReadThrough() const {
+std::vector<absl::string_view> GroupRun::KeysToReadThrough(const ReadView& view) const {
   std::vector<absl::string_view> keys;
-  if (!service_.Read().reads_through()) return keys;
+  if (!view.reads_through()) return keys;
   for (const Operation& operation : operations_) {
     if (operation.kind == Operation::Kind::kGet) keys.push_back(operation.key);
   }

@@ -12,8 +12,10 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "base/version.h"
+#include "node/read/read_view.h"
 #include "node/service/consistency.h"
 #include "node/service/host.h"
 #include "node/service/operation.h"
@@ -58,10 +60,11 @@ class GroupRun {
  private:
   enum class Reads { kInMemory, kAlsoFromDisk };
   // For kInMemory up to an operation that may have to wait for the disk; returns whether that was
-  // all.
-  bool Run(Reads reads);
+  // all. Consecutive gets from memory share a view, as taking one reads two clocks; `view` is for
+  // those at the front.
+  bool Run(Reads reads, absl::optional<ReadView> view);
   // The keys of its gets, if the node has to ask a ready member for them; else none.
-  std::vector<absl::string_view> KeysToReadThrough() const;
+  std::vector<absl::string_view> KeysToReadThrough(const ReadView& view) const;
   void Gather(const Operation& operation);
   // Returns false if that would block. The gathered operations have then not run.
   bool WriteGathered();
