@@ -11,6 +11,7 @@
 #include "base/status_macros.h"
 #include "node/calls/method.h"
 #include "node/calls/served_call.h"
+#include "node/peer/peer_bytes.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/service/serial_call.h"
 #include "node/threads/real_clock.h"
@@ -19,15 +20,9 @@
 namespace slipstream::node {
 namespace {
 
-// The methods of peers are in the order of the alternatives of PeerRequest.
-constexpr Method MethodOf(size_t kind) {
-  return static_cast<Method>(static_cast<size_t>(Method::kExchangeRoots) + kind);
-}
-static_assert(MethodOf(kPeerMessageKinds) == Method::kBackChannel);
-
 absl::optional<size_t> FindKind(absl::string_view method_name) {
   for (size_t kind = 0; kind < kPeerMessageKinds; ++kind) {
-    if (TraitsOf(MethodOf(kind)).name == method_name) return kind;
+    if (TraitsOf(MethodOfKind(kind)).name == method_name) return kind;
   }
   return absl::nullopt;
 }
@@ -55,7 +50,7 @@ class IncomingCall {
   void Start() {
     absl::Status status = counted_.Enter(*serving_.gate, call_.SpaceUsedLong());
     served_.ticket = std::move(counted_.ticket());  // It is held until the answer has left.
-    if (status.ok()) status = serving_.WorkersFor(MethodOf(kind_)).Submit([this] { Run(); });
+    if (status.ok()) status = serving_.WorkersFor(MethodOfKind(kind_)).Submit([this] { Run(); });
     if (!status.ok()) Finish(status);
   }
 
@@ -104,7 +99,7 @@ class IncomingCall {
   const size_t kind_;
   const BackCall call_;
   const std::string source_;
-  ServedCall counted_{serving_.records, MethodOf(kind_)};
+  ServedCall counted_{serving_.records, MethodOfKind(kind_)};
   absl::AnyInvocable<void(ServedBackCall)> done_;
   ServedBackCall served_;
 };
@@ -113,7 +108,7 @@ class IncomingCall {
 
 BackCall ToBackCall(const PeerCall& call, const PeerCaller& self) {
   BackCall message;
-  message.set_method(std::string(TraitsOf(MethodOf(call.request.index())).name));
+  message.set_method(std::string(TraitsOf(MethodOfKind(call.request.index())).name));
   message.set_request(EncodeRequest(call.request));
   message.set_node_id(self.node_id);
   message.set_cluster_name(self.cluster_name);

@@ -5,11 +5,9 @@
 
 #include "absl/status/statusor.h"
 #include "base/status_macros.h"
+#include "node/peer/peer_bytes.h"
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/grpc_status.h"
-#include "node/rpc/unary_call.h"
-#include "node/service/field_error.h"
-#include "node/wire/wire.h"
 
 namespace slipstream::node {
 namespace {
@@ -25,35 +23,13 @@ absl::StatusOr<grpc::ByteBuffer> ApplyPush(const Serving& serving,
                                            const absl::StatusOr<PeerCaller>& caller,
                                            const grpc::ByteBuffer& request, storage::Lsn* lsn) {
   SLIP_RETURN_IF_ERROR(caller.status());
-  grpc::Slice bytes;
-  if (const grpc::Status status = request.DumpToSingleSlice(&bytes); !status.ok()) {
-    return InvalidField("message", status.error_message());
-  }
-  SLIP_ASSIGN_OR_RETURN(
-      PeerRequest push,
-      DecodeRequest(KindOf<PushRecordsRequest>(),
-                    {reinterpret_cast<const char*>(bytes.begin()), bytes.size()}));
+  SLIP_ASSIGN_OR_RETURN(PeerRequest push, RequestOf(KindOf<PushRecordsRequest>(), request));
   SLIP_ASSIGN_OR_RETURN(const PeerResponse answer,
-                        serving.Answer(std::move(push), *caller, bytes.size(), lsn));
-  const grpc::Slice response(EncodeResponse(answer));
-  return grpc::ByteBuffer(&response, 1);
+                        serving.Answer(std::move(push), *caller, request.Length(), lsn));
+  return BufferOf(answer);
 }
 
 }  // namespace
-
-grpc::ServerUnaryReactor* ServePush(const Serving* serving, grpc::CallbackServerContext* context,
-                                    const grpc::ByteBuffer* request, grpc::ByteBuffer* response) {
-  const auto serve = [serving, context, request, response](UnaryCall* call) {
-    storage::Lsn lsn = 0;
-    absl::StatusOr<grpc::ByteBuffer> answer =
-        ApplyPush(*serving, CallerOf(*context), *request, &lsn);
-    if (!answer.ok()) return call->FinishWith(answer.status());
-    response->Swap(&*answer);
-    const absl::Status status = call->AddBytes(response->Length());
-    status.ok() ? call->AnswerPeerWhenDurable(lsn) : call->FinishWith(status);
-  };
-  return StartSlowCall(*serving, context, Method::kPushRecords, request->Length(), serve);
-}
 
 IncomingPushes::IncomingPushes(const Serving* serving, std::function<void(IncomingPushes*)> on_end)
     : serving_(*serving), on_end_(std::move(on_end)) {}

@@ -1,5 +1,4 @@
-// How pushes are served, singly and on a stream. They stay bytes, as a parsed message would cost an
-// object for each record. The stream's other end: push_streams.h. Its thread: push_lanes.h.
+// How the pushes of a stream are served. Its other end: push_streams.h. Its thread: push_lanes.h.
 #ifndef SLIPSTREAM_NODE_PEER_INCOMING_PUSHES_H_
 #define SLIPSTREAM_NODE_PEER_INCOMING_PUSHES_H_
 
@@ -22,10 +21,6 @@
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {
-
-// Serves PushRecords. `serving` must outlive the call.
-grpc::ServerUnaryReactor* ServePush(const Serving* serving, grpc::CallbackServerContext* context,
-                                    const grpc::ByteBuffer* request, grpc::ByteBuffer* response);
 
 // The tag of an operation in a lane's completion queue. It is called with the operation's outcome.
 using LaneEvent = std::function<void(bool ok)>;

@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <memory>
 #include <set>
-#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -20,7 +19,9 @@
 #include "grpcpp/generic/generic_stub.h"
 #include "grpcpp/support/byte_buffer.h"
 #include "node/calls/call_traces.h"
+#include "node/calls/method.h"
 #include "node/messages/peer_messages.h"
+#include "node/peer/peer_bytes.h"
 #include "node/replica/calls.h"
 #include "node/replica/member_changer.h"
 #include "node/replica/replica_types.h"
@@ -32,7 +33,6 @@
 #include "node/threads/real_clock.h"
 #include "node/wire/wire.h"
 #include "slipstream/v1/peer.grpc.pb.h"
-#include "slipstream/v1/peer.pb.h"
 
 namespace slipstream::node {
 namespace {
@@ -45,72 +45,6 @@ absl::Status NotSent(const PeerCall& call, absl::Status error) {
   return base::WithReason(std::move(error), kReasonNotSent);
 }
 
-// Returns a slice that owns `bytes`, without a copy.
-grpc::Slice SliceOf(std::string bytes) {
-  auto* const owned = new std::string(std::move(bytes));
-  return grpc::Slice(
-      owned->data(), owned->size(), [](void* each) { delete static_cast<std::string*>(each); },
-      owned);
-}
-
-// The methods by their request.
-template <typename Request>
-struct StubMethod;
-
-template <>
-struct StubMethod<v1::ExchangeRootsRequest> {
-  using Response = v1::ExchangeRootsResponse;
-  static void Start(auto* stub, auto... arguments) { stub->ExchangeRoots(std::move(arguments)...); }
-};
-
-template <>
-struct StubMethod<v1::ReconcileRequest> {
-  using Response = v1::ReconcileResponse;
-  static void Start(auto* stub, auto... arguments) { stub->Reconcile(std::move(arguments)...); }
-};
-
-template <>
-struct StubMethod<v1::FetchRecordsRequest> {
-  using Response = v1::FetchRecordsResponse;
-  static void Start(auto* stub, auto... arguments) { stub->FetchRecords(std::move(arguments)...); }
-};
-
-template <>
-struct StubMethod<v1::AskStandingRequest> {
-  using Response = v1::AskStandingResponse;
-  static void Start(auto* stub, auto... arguments) { stub->AskStanding(std::move(arguments)...); }
-};
-
-template <>
-struct StubMethod<v1::ListChangesRequest> {
-  using Response = v1::ListChangesResponse;
-  static void Start(auto* stub, auto... arguments) { stub->ListChanges(std::move(arguments)...); }
-};
-
-template <>
-struct StubMethod<v1::ReadVersionsRequest> {
-  using Response = v1::ReadVersionsResponse;
-  static void Start(auto* stub, auto... arguments) { stub->ReadVersions(std::move(arguments)...); }
-};
-
-template <>
-struct StubMethod<v1::ChooseEpochRequest> {
-  using Response = v1::ChooseEpochResponse;
-  static void Start(auto* stub, auto... arguments) { stub->ChooseEpoch(std::move(arguments)...); }
-};
-
-template <>
-struct StubMethod<v1::ForwardRequest> {
-  using Response = v1::ForwardResponse;
-  static void Start(auto* stub, auto... arguments) { stub->Forward(std::move(arguments)...); }
-};
-
-template <>
-struct StubMethod<v1::ConfirmRequest> {
-  using Response = v1::ConfirmResponse;
-  static void Start(auto* stub, auto... arguments) { stub->Confirm(std::move(arguments)...); }
-};
-
 PeerClient::Lane LaneOf(const PeerCall& call) {
   return std::holds_alternative<ExchangeRootsRequest>(call.request) ? PeerClient::Lane::kGossip
                                                                     : PeerClient::Lane::kMain;
@@ -118,6 +52,7 @@ PeerClient::Lane LaneOf(const PeerCall& call) {
 
 // All of a call but its request.
 struct Envelope {
+  size_t kind = 0;  // Of the request, and so of the response.
   std::string endpoint;
   PeerClient::Lane lane = PeerClient::Lane::kMain;
   gpr_timespec deadline;
@@ -129,7 +64,8 @@ struct Envelope {
 
 Envelope EnvelopeOf(const PeerCall& call, PeerTransport::Reply reply) {
   const auto* const exchange = std::get_if<ExchangeRootsRequest>(&call.request);
-  return {.endpoint = call.endpoint,
+  return {.kind = call.request.index(),
+          .endpoint = call.endpoint,
           .lane = LaneOf(call),
           .deadline = DeadlineAfter(call.timeout),
           .scope = call.scope,
@@ -138,26 +74,18 @@ Envelope EnvelopeOf(const PeerCall& call, PeerTransport::Reply reply) {
           .reply = std::move(reply)};
 }
 
-template <typename Message>
-void ReplyWith(Envelope& envelope, size_t request_bytes, Message message) {
-  const WireBytes bytes{.request = request_bytes, .response = message.ByteSizeLong()};
-  auto response = FromProto(std::move(message));
-  response.ok() ? envelope.reply(PeerResponse(*std::move(response)), bytes)
-                : envelope.reply(response.status(), bytes);
+void ReplyWith(Envelope& envelope, size_t request_bytes, const grpc::ByteBuffer& response) {
+  envelope.reply(ResponseOf(envelope.kind, response),
+                 {.request = request_bytes, .response = response.Length()});
 }
 
 }  // namespace
 
+// A unary call, whose request is encoded already.
 class PeerClient::PendingCall {
  public:
-  virtual ~PendingCall() = default;
-  virtual void Send(const PeerConnection& connection) = 0;
-  void Cancel() { context_.TryCancel(); }
-  const std::string& endpoint() const { return envelope_.endpoint; }
-
- protected:
-  PendingCall(PeerClient* client, Envelope envelope)
-      : client_(client), envelope_(std::move(envelope)) {
+  PendingCall(PeerClient* client, Envelope envelope, grpc::Slice encoded)
+      : client_(client), envelope_(std::move(envelope)), encoded_(std::move(encoded)) {
     context_.set_deadline(envelope_.deadline);
     PeerCaller caller = client->self_;
     caller.scope = envelope_.scope;
@@ -165,23 +93,27 @@ class PeerClient::PendingCall {
     if (!envelope_.traceparent.empty()) context_.AddMetadata(kTraceparent, envelope_.traceparent);
   }
 
+  void Send(const PeerConnection& connection) {
+    grpc::GenericStub(connection.channel)
+        .UnaryCall(&context_,
+                   absl::StrCat("/", v1::PeerService::service_full_name(), "/",
+                                TraitsOf(MethodOfKind(envelope_.kind)).name),
+                   grpc::StubOptions(), &request_, &response_,
+                   [this](const grpc::Status& status) { TakeAnswer(status); });
+  }
+  void Cancel() { context_.TryCancel(); }
+  const std::string& endpoint() const { return envelope_.endpoint; }
+
+ private:
   // Hands over the response, or repeats the call, and destroys this.
-  template <typename Message>
-  void TakeAnswer(const grpc::Status& status, size_t request_bytes, Message&& message) {
+  void TakeAnswer(const grpc::Status& status) {
     if (status.ok()) {
-      ReplyWith(envelope_, request_bytes, std::forward<Message>(message));
+      ReplyWith(envelope_, encoded_.size(), response_);
     } else {
-      RepeatOrFail(FromGrpcStatus(status, context_), {.request = request_bytes});
+      RepeatOrFail(FromGrpcStatus(status, context_), {.request = encoded_.size()});
     }
     client_->Remove(this);
   }
-
-  PeerClient* const client_;
-  grpc::ClientContext context_;
-
- private:
-  // Returns a new call with the same request.
-  virtual PendingCall* NewAttempt(Envelope envelope) const = 0;
 
   // A lost connection does not show that the peer is gone. gRPC closes an old connection as soon as
   // it has written the last answer. If a ping of ours crosses that, the peer's kernel resets the
@@ -194,63 +126,16 @@ class PeerClient::PendingCall {
     const auto connection = client_->ConnectionTo(endpoint(), envelope_.lane);
     if (!connection.ok()) return envelope_.reply(connection.status(), bytes);
     envelope_.may_be_repeated = false;
-    client_->Start(NewAttempt(std::move(envelope_)), **connection);
+    client_->Start(new PendingCall(client_, std::move(envelope_), encoded_), **connection);
   }
 
+  PeerClient* const client_;
   Envelope envelope_;
-};
-
-namespace {
-
-// A call of the method that takes `Request`.
-template <typename Request>
-class MethodCall final : public PeerClient::PendingCall {
- public:
-  MethodCall(PeerClient* client, Envelope envelope, Request request)
-      : PendingCall(client, std::move(envelope)), request_(std::move(request)) {}
-
-  void Send(const PeerConnection& connection) override {
-    StubMethod<Request>::Start(connection.stub->async(), &context_, &request_, &response_,
-                               [this](const grpc::Status& status) {
-                                 TakeAnswer(status, request_.ByteSizeLong(), std::move(response_));
-                               });
-  }
-
- private:
-  PendingCall* NewAttempt(Envelope envelope) const override {
-    return new MethodCall(client_, std::move(envelope), request_);
-  }
-
-  const Request request_;
-  typename StubMethod<Request>::Response response_;
-};
-
-// A call of PushRecords, whose request is encoded already.
-class PushCall final : public PeerClient::PendingCall {
- public:
-  PushCall(PeerClient* client, Envelope envelope, grpc::Slice encoded)
-      : PendingCall(client, std::move(envelope)), encoded_(std::move(encoded)) {}
-
-  void Send(const PeerConnection& connection) override {
-    grpc::TemplatedGenericStub<grpc::ByteBuffer, v1::PushRecordsResponse>(connection.channel)
-        .UnaryCall(&context_,
-                   absl::StrCat("/", v1::PeerService::service_full_name(), "/PushRecords"),
-                   grpc::StubOptions(), &request_, &response_, [this](const grpc::Status& status) {
-                     TakeAnswer(status, encoded_.size(), std::move(response_));
-                   });
-  }
-
- private:
-  PendingCall* NewAttempt(Envelope envelope) const override {
-    return new PushCall(client_, std::move(envelope), encoded_);
-  }
-
+  grpc::ClientContext context_;
   const grpc::Slice encoded_;
   const grpc::ByteBuffer request_{&encoded_, 1};
-  v1::PushRecordsResponse response_;
+  grpc::ByteBuffer response_;
 };
-
-}  // namespace
 
 PeerClient::PeerClient(PeerCaller self, const TransportSecurity* security)
     : self_(std::move(self)), security_(security), back_channels_(self_), keeper_(self_, security) {
@@ -333,16 +218,12 @@ void PeerClient::Dial(PeerCall call, Reply reply) {
   }
   if (call.is_bulk || (LaneOf(call) == Lane::kGossip && is_connected()))
     reply = Timed(call, std::move(reply));
-  std::visit(
-      [&](auto& value) {
-        if constexpr (std::is_same_v<decltype(value), PushRecordsRequest&>) {
-          Push(call, *connection, std::move(reply));
-        } else {
-          Envelope envelope = EnvelopeOf(call, std::move(reply));
-          Start(new MethodCall(this, std::move(envelope), ToProto(std::move(value))), **connection);
-        }
-      },
-      call.request);
+  const auto* const push = std::get_if<PushRecordsRequest>(&call.request);
+  // The push of a repair has a scope and a timeout of its own, and must not wait behind new writes.
+  if (push != nullptr && push->stretch.through != 0)
+    return Push(call, *connection, std::move(reply));
+  const grpc::Slice request = SliceOf(EncodeRequest(call.request));
+  Start(new PendingCall(this, EnvelopeOf(call, std::move(reply)), request), **connection);
 }
 
 PeerTransport::Reply PeerClient::Adopting(std::string endpoint,
@@ -392,19 +273,16 @@ void PeerClient::Push(const PeerCall& call, const std::shared_ptr<PeerConnection
                       Reply reply) {
   Envelope envelope = EnvelopeOf(call, std::move(reply));
   const grpc::Slice request = SliceOf(EncodeRequest(call.request));
-  // A repair has a scope and a timeout of its own, and must not wait behind new writes.
-  if (std::get<PushRecordsRequest>(call.request).stretch.through == 0)
-    return Start(new PushCall(this, std::move(envelope), request), *connection);
   auto done = [this, request, envelope = std::move(envelope)](
-                  absl::StatusOr<v1::PushRecordsResponse> answer) mutable {
-    if (answer.ok()) return ReplyWith(envelope, request.size(), *std::move(answer));
+                  const absl::StatusOr<grpc::ByteBuffer>& answer) mutable {
+    if (answer.ok()) return ReplyWith(envelope, request.size(), *answer);
     const WireBytes bytes{.request = request.size()};
     envelope.may_be_repeated = absl::IsUnimplemented(answer.status());
     if (!envelope.may_be_repeated && answer.status() != absl::UnavailableError(kCauseLost))
       return envelope.reply(answer.status(), bytes);
     const auto next = ConnectionTo(envelope.endpoint, envelope.lane);
     if (!next.ok()) return envelope.reply(next.status(), bytes);
-    Start(new PushCall(this, std::move(envelope), request), **next);
+    Start(new PendingCall(this, std::move(envelope), request), **next);
   };
   PushStreams::Push push{
       .request = request, .caller = self_, .timeout = call.timeout, .done = std::move(done)};

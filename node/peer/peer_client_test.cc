@@ -41,6 +41,7 @@
 #include "node/sockets/listen_sockets.h"
 #include "node/testing/test_server.h"
 #include "node/wire/wire.h"
+#include "node/wire/wire_checksum.h"
 #include "node/wire/wire_members.h"
 
 namespace slipstream::node {
@@ -227,7 +228,8 @@ TEST_F(PeerClientTest, CountsTheBytesOfMessages) {
     replied.WaitForNotification();
   }
   constexpr size_t kTagAndLengthBytes = 2;
-  EXPECT_EQ(client_.bytes().request, 2 * (kTagAndLengthBytes + sizeof(base::KeyId)));
+  EXPECT_EQ(client_.bytes().request,
+            2 * (kChecksumFieldBytes + kTagAndLengthBytes + sizeof(base::KeyId)));
   EXPECT_GT(client_.bytes().response, 2 * 5000u);
   EXPECT_LT(client_.bytes().response, 2 * 5100u);
 }

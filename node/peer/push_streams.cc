@@ -19,7 +19,7 @@ namespace slipstream::node {
 // One stream. Thread-safe. Pushes come from other threads than gRPC's, so it has a hold until its
 // last read has failed. Writes are started under the lock: gRPC reports their end on another stack.
 class PushStreams::Outgoing final
-    : public grpc::ClientBidiReactor<grpc::ByteBuffer, v1::PushRecordsResponse> {
+    : public grpc::ClientBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer> {
  public:
   Outgoing(PushStreams* owner, std::string endpoint, std::shared_ptr<PeerConnection> connection,
            Push first)
@@ -28,7 +28,7 @@ class PushStreams::Outgoing final
         connection_(std::move(connection)),
         scope_(first.caller.scope) {
     AddCaller(first.caller, context_);
-    grpc::TemplatedGenericStub<grpc::ByteBuffer, v1::PushRecordsResponse>(connection_->channel)
+    grpc::GenericStub(connection_->channel)
         .PrepareBidiStreamingCall(
             &context_, absl::StrCat("/", v1::PeerService::service_full_name(), "/PushStream"),
             grpc::StubOptions(), this);
@@ -93,7 +93,8 @@ class PushStreams::Outgoing final
     deadlines_.pop_front();
     --sent_count_;
     lock.Release();
-    push.done(std::exchange(response_, {}));
+    push.done(response_);
+    response_.Clear();
     StartRead(&response_);
   }
 
@@ -133,7 +134,7 @@ class PushStreams::Outgoing final
   const absl::Duration closes_at_ = SteadyNow() + kPushStreamTime;
   std::atomic<bool> is_overdue_ = false;
   grpc::ClientContext context_;
-  v1::PushRecordsResponse response_;  // Of gRPC while it is being read.
+  grpc::ByteBuffer response_;  // Of gRPC while it is being read.
 
   absl::Mutex mutex_;
   std::deque<Push> pushes_ ABSL_GUARDED_BY(mutex_);               // Those without a response.

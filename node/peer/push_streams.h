@@ -20,11 +20,11 @@
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "grpcpp/support/byte_buffer.h"
 #include "grpcpp/support/slice.h"
 #include "node/messages/peer_messages.h"
 #include "node/peer/peer_connection.h"
 #include "node/threads/steady_condition.h"
-#include "slipstream/v1/peer.pb.h"
 
 namespace slipstream::node {
 
@@ -43,7 +43,7 @@ class PushStreams {
     absl::Duration timeout;  // It may be exceeded by kPushWatchPeriod.
     // Runs once, on any thread: with the response, or with the error that has ended the stream.
     // That is UNIMPLEMENTED if the peer takes only single calls.
-    absl::AnyInvocable<void(absl::StatusOr<v1::PushRecordsResponse>)> done;
+    absl::AnyInvocable<void(absl::StatusOr<grpc::ByteBuffer>)> done;
   };
 
   PushStreams() : watcher_([this] { Watch(); }) {}

@@ -19,6 +19,7 @@
 #include "gossip/marks/token.h"
 #include "node/messages/peer_messages.h"
 #include "node/record/record_check.h"
+#include "node/wire/wire_checksum.h"
 #include "storage/options.h"
 
 namespace slipstream::node {
@@ -247,10 +248,23 @@ absl::StatusOr<PeerRequest> DecodePush(absl::string_view bytes) {
   return request;
 }
 
-absl::Status CheckSize(absl::string_view bytes) {
-  if (bytes.size() <= kPeerMessageBytesMax) return absl::OkStatus();
+// Returns the bytes of the message that has arrived as `bytes`.
+absl::StatusOr<absl::string_view> Unwrap(absl::string_view bytes) {
+  if (bytes.size() <= kPeerMessageBytesMax) return WithoutChecksum(bytes);
   return InvalidField("message",
                       absl::StrCat(bytes.size(), " bytes, of at most ", kPeerMessageBytesMax));
+}
+
+// Returns the bytes that are sent for `message`, behind the fields that are `encoded` already.
+std::string Wrap(const google::protobuf::MessageLite& message, absl::string_view encoded = "") {
+  const size_t size = message.ByteSizeLong();
+  std::string bytes;
+  bytes.reserve(kChecksumFieldBytes + encoded.size() + size);
+  bytes.append(kChecksumFieldBytes, '\0').append(encoded.data(), encoded.size()).append(size, '\0');
+  message.SerializeWithCachedSizesToArray(
+      reinterpret_cast<uint8_t*>(bytes.data() + bytes.size() - size));
+  FillInChecksum(bytes);
+  return bytes;
 }
 
 }  // namespace
@@ -458,18 +472,18 @@ absl::StatusOr<PushRecordsResponse> FromProto(const v1::PushRecordsResponse& mes
 
 std::string EncodeRequest(const PeerRequest& request) {
   if (const auto* const push = std::get_if<PushRecordsRequest>(&request)) {
-    return absl::StrCat(push->groups.bytes(), StretchToProto(push->stretch).SerializeAsString());
+    return Wrap(StretchToProto(push->stretch), push->groups.bytes());
   }
-  return std::visit([](const auto& value) { return ToProto(value).SerializeAsString(); }, request);
+  return std::visit([](const auto& value) { return Wrap(ToProto(value)); }, request);
 }
 
 std::string EncodeResponse(const PeerResponse& response) {
-  return std::visit([](const auto& value) { return ToProto(value).SerializeAsString(); }, response);
+  return std::visit([](const auto& value) { return Wrap(ToProto(value)); }, response);
 }
 
 absl::StatusOr<PeerRequest> DecodeRequest(size_t index, absl::string_view bytes) {
   SLIP_CHECK(index < kPeerMessageKinds);
-  SLIP_RETURN_IF_ERROR(CheckSize(bytes));
+  SLIP_ASSIGN_OR_RETURN(bytes, Unwrap(bytes));
   constexpr absl::StatusOr<PeerRequest> (*kDecoders[])(absl::string_view) = {
       Decode<v1::ExchangeRootsRequest, PeerRequest>, Decode<v1::ReconcileRequest, PeerRequest>,
       Decode<v1::FetchRecordsRequest, PeerRequest>,  DecodePush,
@@ -482,7 +496,7 @@ absl::StatusOr<PeerRequest> DecodeRequest(size_t index, absl::string_view bytes)
 
 absl::StatusOr<PeerResponse> DecodeResponse(size_t index, absl::string_view bytes) {
   SLIP_CHECK(index < kPeerMessageKinds);
-  SLIP_RETURN_IF_ERROR(CheckSize(bytes));
+  SLIP_ASSIGN_OR_RETURN(bytes, Unwrap(bytes));
   constexpr absl::StatusOr<PeerResponse> (*kDecoders[])(absl::string_view) = {
       Decode<v1::ExchangeRootsResponse, PeerResponse>,
       Decode<v1::ReconcileResponse, PeerResponse>,

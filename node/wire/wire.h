@@ -1,8 +1,8 @@
 // The messages of peer_messages.h as Protobuf and back: the one place that knows both forms.
 //
 // What comes from a peer is checked here, once: every length, count and bit. Behind it the replica
-// judges only what the protocol means. Knows no gRPC: the server moves the messages of
-// slipstream/v1/peer.pb.h, the simulator their bytes.
+// judges only what the protocol means. Knows no gRPC: the server and the simulator both move
+// the bytes of slipstream/v1/peer.pb.h.
 #ifndef SLIPSTREAM_NODE_WIRE_WIRE_H_
 #define SLIPSTREAM_NODE_WIRE_WIRE_H_
 
@@ -49,11 +49,11 @@ absl::StatusOr<merkle::ReconcileResponse> FromProto(const v1::ReconcileResponse&
 absl::StatusOr<FetchRecordsResponse> FromProto(v1::FetchRecordsResponse message);
 absl::StatusOr<PushRecordsResponse> FromProto(const v1::PushRecordsResponse& message);
 
-// Bytes as gRPC would carry them. Which alternative they are of is not in them: a transport tells
-// by the method called, so `index`, below kPeerMessageKinds, says it.
+// Bytes as they travel, with their checksum. Which alternative they are of is not in them: a
+// transport tells by the method called, so `index`, below kPeerMessageKinds, says it.
 inline constexpr size_t kPeerMessageKinds = std::variant_size_v<PeerRequest>;
 static_assert(kPeerMessageKinds == std::variant_size_v<PeerResponse>);
-// A push takes this way over gRPC, too: its records are not made into messages on either side.
+// The records of a push are not made into messages on either side.
 std::string EncodeRequest(const PeerRequest& request);
 std::string EncodeResponse(const PeerResponse& response);
 absl::StatusOr<PeerRequest> DecodeRequest(size_t index, absl::string_view bytes);

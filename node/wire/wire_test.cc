@@ -12,6 +12,7 @@
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "node/wire/wire_checksum.h"
 
 namespace slipstream::node {
 namespace {
@@ -68,12 +69,29 @@ merkle::ReconcileRequest SomeReconcileRequest() {
   return request;
 }
 
+// Returns `bytes` as version 0.5.0 sends them.
+std::string Unchecked(const std::string& bytes) { return bytes.substr(kChecksumFieldBytes); }
+
+// Expects `decode` to refuse `bytes` with any one bit changed, and when they are cut short.
+void ExpectDamageFound(std::string bytes, const auto& decode) {
+  for (size_t bit = 0; bit < 8 * bytes.size(); ++bit) {
+    const auto flip = [&] { bytes[bit / 8] = static_cast<char>(bytes[bit / 8] ^ 1 << bit % 8); };
+    flip();
+    ASSERT_THAT(decode(bytes), StatusIs(kInvalid, HasSubstr("damaged"))) << bit;
+    flip();
+  }
+  for (size_t size = kChecksumFieldBytes; size < bytes.size(); ++size)
+    ASSERT_THAT(decode(bytes.substr(0, size)), StatusIs(kInvalid, HasSubstr("damaged"))) << size;
+}
+
 // The bytes of one encoding say all that a message holds: equal bytes, equal messages.
 void ExpectRoundTrip(const PeerRequest& request) {
   const std::string bytes = EncodeRequest(request);
   ASSERT_OK_AND_ASSIGN(const PeerRequest parsed, DecodeRequest(request.index(), bytes));
   EXPECT_EQ(parsed.index(), request.index());
   EXPECT_EQ(EncodeRequest(parsed), bytes);
+  ASSERT_OK_AND_ASSIGN(const PeerRequest old, DecodeRequest(request.index(), Unchecked(bytes)));
+  EXPECT_EQ(EncodeRequest(old), bytes);
 }
 
 void ExpectRoundTrip(const PeerResponse& response) {
@@ -81,6 +99,8 @@ void ExpectRoundTrip(const PeerResponse& response) {
   ASSERT_OK_AND_ASSIGN(const PeerResponse parsed, DecodeResponse(response.index(), bytes));
   EXPECT_EQ(parsed.index(), response.index());
   EXPECT_EQ(EncodeResponse(parsed), bytes);
+  ASSERT_OK_AND_ASSIGN(const PeerResponse old, DecodeResponse(response.index(), Unchecked(bytes)));
+  EXPECT_EQ(EncodeResponse(old), bytes);
 }
 
 TEST(WireTest, RequestsComeBackAsTheyWere) {
@@ -102,6 +122,38 @@ TEST(WireTest, ResponsesComeBackAsTheyWere) {
   ExpectRoundTrip(
       PeerResponse(FetchRecordsResponse{.records = {SomeRecord("a")}, .handled_count = 2}));
   ExpectRoundTrip(PeerResponse(PushRecordsResponse{.applied_count = 1, .held_back_count = 2}));
+}
+
+TEST(WireTest, FindsDamageAnywhereInAMessage) {
+  for (const PeerRequest& request : std::vector<PeerRequest>{
+           ExchangeRootsRequest{SomeSummary()}, AskStandingRequest{},
+           PushRecordsRequest{.groups = {{SomeRecord("a")}}, .stretch = {.through = 9}}}) {
+    ExpectDamageFound(EncodeRequest(request), [&](const std::string& bytes) {
+      return DecodeRequest(request.index(), bytes);
+    });
+  }
+  ExpectDamageFound(
+      EncodeResponse(FetchRecordsResponse{.records = {SomeRecord("a")}, .handled_count = 1}),
+      [](const std::string& bytes) { return DecodeResponse(kFetchRecords, bytes); });
+}
+
+TEST(WireTest, TakesAnUncheckedMessageThatBeginsWithHalfTheChecksumsTag) {
+  v1::PushRecordsResponse message;
+  message.set_applied_count(0x7f);  // Its second byte.
+  message.set_mark(5);
+  ASSERT_OK_AND_ASSIGN(const PeerResponse read,
+                       DecodeResponse(kPushRecords, message.SerializeAsString()));
+  EXPECT_EQ(std::get<PushRecordsResponse>(read).applied_count, 0x7fu);
+}
+
+TEST(WireTest, ProtobufTakesTheChecksumForAnUnknownField) {
+  const FetchRecordsRequest request{{SomePrefix(160).bits}};
+  v1::FetchRecordsRequest message;
+  ASSERT_TRUE(message.ParseFromString(EncodeRequest(request)));
+  EXPECT_EQ(message.key_ids(), ToProto(request).key_ids());
+  const auto& unknown = v1::FetchRecordsRequest::GetReflection()->GetUnknownFields(message);
+  ASSERT_EQ(unknown.field_count(), 1);
+  EXPECT_EQ(unknown.field(0).number(), 2047);
 }
 
 TEST(WireTest, FieldsKeepTheirValues) {
@@ -352,7 +404,7 @@ TEST(WireTest, APushHasTheBytesThatProtobufGivesIt) {
   base::Random rng(1);
   for (int round = 0; round < 300; ++round) {
     const PushRecordsRequest push = DrawPush(rng);
-    ASSERT_EQ(EncodeRequest(push), ToProto(push).SerializeAsString()) << round;
+    ASSERT_EQ(Unchecked(EncodeRequest(push)), ToProto(push).SerializeAsString()) << round;
   }
 }
 
@@ -361,7 +413,7 @@ TEST(WireTest, APushWithChangedBytesIsReadOrRefusedAsByProtobuf) {
   int read_count = 0;
   int refused_count = 0;
   for (int round = 0; round < 3000; ++round) {
-    std::string bytes = EncodeRequest(DrawPush(rng));
+    std::string bytes = Unchecked(EncodeRequest(DrawPush(rng)));
     // Only the bytes between keys and values make a difference.
     for (char& byte : bytes) {
       if (byte != 'k' && byte != 'v' && rng.OneIn(100)) byte = static_cast<char>(rng.Below(256));
@@ -379,8 +431,9 @@ TEST(WireTest, APushWithChangedBytesIsReadOrRefusedAsByProtobuf) {
 }
 
 TEST(WireTest, ReadsAPushThatAnotherEncoderHasLaidOutOtherwise) {
-  const std::string first = EncodeRequest(PushRecordsRequest{{{SomeRecord("a")}}});
-  const std::string stretch = EncodeRequest(PushRecordsRequest{.stretch = {.through = 9}});
+  const std::string first = Unchecked(EncodeRequest(PushRecordsRequest{{{SomeRecord("a")}}}));
+  const std::string stretch =
+      Unchecked(EncodeRequest(PushRecordsRequest{.stretch = {.through = 9}}));
   v1::PushRecordsRequest second = ToProto(PushRecordsRequest{{{SomeRecord("b")}}});
   v1::Record& record = *second.mutable_groups(0)->mutable_records(0);
   v1::Record::GetReflection()->MutableUnknownFields(&record)->AddVarint(/*number=*/99, 1);
