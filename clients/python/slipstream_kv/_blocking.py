@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import contextlib
+import functools
 import itertools
 import threading
 import weakref
@@ -81,7 +82,7 @@ class _Channel:
                     count_max: int | None = None) -> list[Any]:
     self._calls.append(method)
     try:
-      with _awaiting(self._invoke(self._methods[method], request, seconds)) as call:
+      with _awaiting(self._open(method, request, seconds)) as call:
         responses = list(itertools.islice(call, count_max))
       call.cancel()
       return responses
@@ -89,7 +90,7 @@ class _Channel:
       self._calls.pop()
 
   def stream(self, method: str, request: Any) -> "_Stream":
-    stream = _Stream(self, self._invoke(self._methods[method], request, None))
+    stream = _Stream(self, self._open(method, request, None))
     with _fork.mutex():
       self._streams.add(stream)
     return stream
@@ -115,6 +116,13 @@ class _Channel:
 
   def _needs_future(self, method: str) -> bool:
     return method not in _READS and cancellation.get(None) is not None
+
+  def _open(self, method: str, request: Any, seconds: float | None) -> Any:
+    """Begins a call that has several responses."""
+    call = self._invoke(self._methods[method], request, seconds)
+    # A strong reference would keep gRPC from cancelling a call that is let go of.
+    call.add_callback(functools.partial(_end_reading, weakref.ref(call)))
+    return call
 
   def _invoke(self, method: Callable[..., Any], request: Any, seconds: float | None) -> Any:
     _check_job()
@@ -171,6 +179,16 @@ class _Stream:
   def cancel(self) -> None:
     if self._channel.mark[0]:
       self._call.cancel()
+
+
+def _end_reading(reference: Callable[[], Any]) -> None:
+  """Wakes the reader of a call that has found no connection.
+
+  If gRPC repeats a call that a stopping node has refused, and has no connection, it ends the call
+  but never its read. Its public `cancel` does nothing once a call has ended.
+  """
+  if (call := reference()) is not None and call.code() is grpc.StatusCode.UNAVAILABLE:
+    call._call.cancel(grpc.StatusCode.CANCELLED.value[0], "the call has ended")
 
 
 def _check_job() -> None:
