@@ -156,7 +156,8 @@ absl::Status RedisReader::ReadSome() {
   const Entries entries = absl::MakeSpan(page_).subspan(first, read_count_ - first);
   SLIP_RETURN_IF_ERROR(ReadValues(entries));
   SLIP_RETURN_IF_ERROR(CheckFields(entries));
-  return ReadExpiries(entries);
+  SLIP_RETURN_IF_ERROR(ReadExpiries(entries));
+  return MakeExpiriesExact(entries);
 }
 
 absl::Status RedisReader::ReadValues(Entries entries) {
@@ -208,6 +209,18 @@ absl::Status RedisReader::ReadExpiries(Entries entries) {
     SLIP_ASSIGN_OR_RETURN(const int64_t ttl_ms, link_.NumberOf(reply));
     if (ttl_ms < kNoExpiry) return absl::NotFoundError("the key is gone");
     entry.key.expires_at_ms = ttl_ms == kNoExpiry ? 0 : asked_at_ms + std::min(ttl_ms, kTtlMsMax);
+    return absl::OkStatus();
+  });
+}
+
+// A Redis before version 7 cannot tell, so its keys keep the expiry by this machine's clock.
+absl::Status RedisReader::MakeExpiriesExact(Entries entries) {
+  const auto ask = [](const Entry& entry) {
+    return entry.key.expires_at_ms == 0 ? Commands() : Commands{{"PEXPIRETIME", entry.key.name}};
+  };
+  return AskEach(entries, ask, [this](Entry& entry, const Reply& reply) {
+    const int64_t at_ms = link_.NumberOf(reply).value_or(0);
+    if (at_ms > 0 && at_ms <= kTtlMsMax) entry.key.expires_at_ms = at_ms;
     return absl::OkStatus();
   });
 }

@@ -26,7 +26,7 @@ class RedisReader {
  public:
   struct Key {
     std::string name;
-    int64_t expires_at_ms = 0;  // By this machine's clock; 0: never.
+    int64_t expires_at_ms = 0;  // 0: never.
     std::string value = {};
     bool is_set = false;            // Sorted or not.
     std::string why_left_out = {};  // Words that can follow "3 keys "; empty if it was read.
@@ -68,6 +68,7 @@ class RedisReader {
   absl::Status ReadValues(Entries entries);
   absl::Status CheckFields(Entries entries);
   absl::Status ReadExpiries(Entries entries);
+  absl::Status MakeExpiriesExact(Entries entries);
 
   RedisLink& link_;
   ExternalSorter names_;

@@ -71,8 +71,18 @@ class ImportTest(ports.RedisTestCase):
     reads = ("hello 3", "select 3", "incr serial:n", "select 0", ("mget", *range(1500)),
              "hgetall h", "smembers s", "ttl h", "get session:1", "dbsize")
     self.assertEqual(self.target.pipeline(*reads)[1:], self.source.pipeline(*reads)[1:])
-    self.assertAlmostEqual(self.target("expiretime", "session:1"),
-                           self.source("expiretime", "session:1"), delta=done.seconds + 1)
+    self.assertEqual(self.target("pexpiretime", "session:1"),
+                     self.source("pexpiretime", "session:1"))
+
+  def test_keeps_each_expiry_exactly_if_the_source_tells_it(self):
+    self.source.pipeline(*(("set", number, "v", "px", 600_000 + number) for number in range(2000)))
+    reads = [("pexpiretime", number) for number in range(2000)]
+    done = self.copy(login=self.allow("~* +@all -pexpiretime"))
+    self.expect(0, done)
+    self.assertAlmostEqual(self.target(*reads[0]), self.source(*reads[0]),
+                           delta=1000 * done.seconds)
+    self.expect(0, self.copy())
+    self.assertEqual(self.target.pipeline(*reads), self.source.pipeline(*reads))
 
   def test_counts_what_it_leaves_out(self):
     self.source.pipeline("xadd l * a 1", "xadd m * a 1", "setrange big 2000000 x",
