@@ -204,7 +204,7 @@ export class Client {
   ): Promise<boolean> {
     checkOptions("touch", options, CALL_OPTIONS, surplus);
     if (ttlMs === undefined) throw new TypeError("ttlMs is a number, or null for ever");
-    const ttl = wire.toTtl(ttlMs ?? undefined);
+    const ttl = wire.toTtl(ttlMs);
     const request = { key: wire.toBytes(key), ttl, level: this.#levelOf(options) };
     const call = this.#unary("Touch", request, this.#writeKind(options), options);
     return call.then(() => true, instead("KEY_NOT_FOUND", false));

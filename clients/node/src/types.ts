@@ -35,6 +35,6 @@ export interface CallOptions {
 }
 
 export interface WriteOptions extends CallOptions {
-  /** How long the value is there. By default, for ever. */
-  ttlMs?: number;
+  /** How long the value is there. By default and with null, for ever. */
+  ttlMs?: number | null;
 }

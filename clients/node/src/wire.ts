@@ -47,8 +47,9 @@ export function toBytes(bytes: Bytes): Buffer {
   throw new TypeError(`a key or a value is a string or a Uint8Array, not ${typeof bytes}`);
 }
 
-export function toTtl(ttlMs: number | undefined): Duration | undefined {
-  if (ttlMs === undefined) return undefined;
+export function toTtl(ttlMs: number | null | undefined): Duration | undefined {
+  if (ttlMs === undefined || ttlMs === null) return undefined;
+  if (typeof ttlMs !== "number") throw new RangeError(`ttlMs is a ${typeof ttlMs}, not a number`);
   if (!Number.isFinite(ttlMs) || ttlMs <= 0) throw new RangeError(`ttlMs is ${ttlMs}, not above 0`);
   return { seconds: Math.floor(ttlMs / 1000), nanos: Math.floor((ttlMs % 1000) * 1e6) };
 }

@@ -39,6 +39,12 @@ test("pairs come from an object, a Map, and an asynchronous generator", async ()
   assert.deepEqual(await keysOf("pairs/"), ["pairs/a", "pairs/b", "pairs/c"]);
 });
 
+test("a time to live of null is none, and one of another type is named", async () => {
+  await db.put("null/ttl", "v", { ttlMs: null });
+  assert.equal((await db.get("null/ttl")).expiresAt, null);
+  await assert.rejects(async () => db.put("null/ttl", "v", { ttlMs: "5000" }), /is a string/);
+});
+
 test("a wrong argument is refused, and not taken for something else", async () => {
   await db.put("wrong/kept", "1", { ttlMs: HOUR_MS });
   const before = await db.get("wrong/kept");
