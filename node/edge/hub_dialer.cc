@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "node/edge/hub_certificate.h"
-#include "node/mirror/mirror.h"
+#include "node/mirror/pauses.h"
 #include "node/threads/real_clock.h"
 
 namespace slipstream::node {

@@ -146,9 +146,9 @@ void HubSide::Watch(const storage::ListRange& range, Reply<News> reply) {
   auto take = [connection = connection_, token = token_, reply,
                is_first = true](v1::WatchResponse& response) mutable {
     if (response.cut_off() || connection->IsOutdated()) {
-      reply(connection->NoteError(
-          absl::UnavailableError(response.cut_off() ? "it reaches no majority of its cluster"
-                                                    : "the certificates have changed")));
+      reply(connection->NoteError(absl::UnavailableError(
+          response.cut_off() ? "it reaches no majority of its cluster, or cannot serve"
+                             : "the certificates have changed")));
       return false;
     }
     token->Set(response.token());

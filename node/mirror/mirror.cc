@@ -1,6 +1,5 @@
 #include "node/mirror/mirror.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -23,10 +22,7 @@
 namespace slipstream::node {
 namespace {
 
-constexpr absl::Duration kFirstPause = absl::Milliseconds(200);
-constexpr int kCostlyPauseFactor = 12;
 constexpr int kRefusalsPerNode = 8;
-constexpr double kRefusalGrowth = 1.25;
 constexpr absl::Duration kUndoMemory = absl::Hours(25);  // A nightly job is noticed too.
 
 // Whether only somebody's deed will end `status`.
@@ -37,11 +33,6 @@ bool IsRefusal(const absl::Status& status) {
 }
 
 }  // namespace
-
-absl::Duration PauseAfterRefusal(absl::Duration last, const MirrorOptions& options) {
-  if (last < options.pause_max) return std::min(std::max(2 * last, kFirstPause), options.pause_max);
-  return std::min(kRefusalGrowth * last, options.refusal_pause_max);
-}
 
 Mirror::Mirror(const MirrorOptions& options, MirrorHost* host, base::Random rng)
     : state_{.options = options, .host = *host, .rng = rng},
@@ -189,15 +180,14 @@ void Mirror::OnRunEnded(const absl::Status& status) {
   // One bad node is no hub out of reach. So a new disk tries three times, or until the next tick.
   if (IsRefusal(status) || pause >= 2 * kFirstPause) state_.Take(HubGivenUp());
   if (status.ok() || state_.phase() == MirrorPhase::kFollowing) pause = absl::ZeroDuration();
-  if (IsRefusal(status)) {
-    pause = PauseAfterRefusal(pause, options);
-    // Else a fleet with one wrong setting would keep the hub busy with handshakes.
-    if (run_ != nullptr && pause > options.pause_max && !state_.rng.OneIn(kRefusalsPerNode))
-      run_->KeepNode();
-  } else {
-    const bool was_in_vain = state_.phase() == MirrorPhase::kCatchingUp;
-    pause = std::min(std::max(2 * pause, kFirstPause),
-                     options.pause_max * (was_in_vain ? kCostlyPauseFactor : 1));
+  RunFailure failure = RunFailure::kCheap;
+  if (state_.phase() == MirrorPhase::kCatchingUp) failure = RunFailure::kCostly;
+  if (IsRefusal(status)) failure = RunFailure::kRefused;
+  pause = PauseAfter(failure, pause, std::exchange(last_failure_, failure), options);
+  // Else a fleet with one wrong setting would keep the hub busy with handshakes.
+  if (IsRefusal(status) && run_ != nullptr && pause > options.pause_max &&
+      !state_.rng.OneIn(kRefusalsPerNode)) {
+    run_->KeepNode();
   }
   state_.Take(RunEnded{status});
   pause_.emplace(state_.host.executor());

@@ -16,12 +16,9 @@
 #include "absl/types/optional.h"
 #include "node/mirror/mirror_run.h"
 #include "node/mirror/mirror_state.h"
+#include "node/mirror/pauses.h"
 
 namespace slipstream::node {
-
-// Returns the pause that follows `last` while the hub refuses. It grows more slowly once it is
-// long, and so stays below a third of the time for which the refusal has lasted.
-absl::Duration PauseAfterRefusal(absl::Duration last, const MirrorOptions& options);
 
 // Not thread-safe; it lives on its host's executor.
 class Mirror {
@@ -54,6 +51,7 @@ class Mirror {
   Callbacks callbacks_;
   std::unique_ptr<MirrorRun> run_;
   absl::optional<Callbacks> pause_;  // Between two runs.
+  RunFailure last_failure_ = RunFailure::kCheap;
   absl::Time ticked_at_;
 };
 
