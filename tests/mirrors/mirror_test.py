@@ -393,7 +393,9 @@ class ClockTest(HubAndEdgeTestCase):
                         flags=(f"--hub={self.hub_address}", *PREFIXES, *clocks.EAGER))
     self.addCleanup(edge.discard)
     clocks.set_clock(edge, 0)
-    self.assert_mirrored(edge.start(), self.hub)
+    self.ctl(edge.start(), "wait", "--mirrored")
+    # The brief ones may expire between a look at the edge and one at the hub.
+    self.assertEqual(clocks.count_missing(edge, lasting), 0)
     return edge, lasting, brief
 
   def test_an_edge_forgets_nothing_that_has_expired_only_by_its_own_clock(self):
@@ -408,7 +410,7 @@ class ClockTest(HubAndEdgeTestCase):
 
   def test_an_edge_that_starts_with_a_wrong_clock_and_no_hub_forgets_nothing(self):
     # It goes by its last agreement, and by the time that it has run.
-    edge, lasting, brief = self.start_edge_with_keys(brief_seconds=10)
+    edge, lasting, brief = self.start_edge_with_keys(brief_seconds=30)
     edge.stop()
     self.hub.stop()
     clocks.set_clock(edge, 2 * clocks.HOUR)
