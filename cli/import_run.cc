@@ -9,7 +9,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/client/outcome.h"

@@ -1,7 +1,6 @@
 #include "cli/lock_command.h"
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "base/arguments.h"
 #include "base/status_macros.h"

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/string_view.h"
 #include "cli/cert_command.h"
 #include "cli/cluster_commands.h"
 #include "cli/diff_command.h"

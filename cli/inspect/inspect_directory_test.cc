@@ -15,7 +15,6 @@
 #include "cli/terminal/json.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "storage/format/frame.h"
 #include "storage/format/segment.h"
 
 namespace slipstream::cli {

@@ -3,7 +3,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/string_view.h"
 #include "base/status_macros.h"
 #include "base/version.h"
 #include "cli/terminal/duration.h"

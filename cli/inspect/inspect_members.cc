@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "base/version.h"
 #include "cli/inspect/inspect_marks.h"
 #include "cli/terminal/text.h"
 #include "node/files/members_file.h"

@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/string_view.h"
 #include "cli/client/outcome.h"
 #include "cli/report/level_name.h"
 #include "cli/snapshot/snapshot_words.h"

@@ -7,8 +7,6 @@
 
 #include <functional>
 #include <istream>
-#include <map>
-#include <memory>
 #include <ostream>
 #include <string>
 #include <vector>
@@ -16,7 +14,6 @@
 #include "CLI/App.hpp"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/time.h"
 #include "cli/terminal/command_spec.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/help.h"
