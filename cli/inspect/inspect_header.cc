@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_format.h"
 #include "base/status_macros.h"
+#include "storage/format/frame.h"
 
 namespace slipstream::cli {
 
