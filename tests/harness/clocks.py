@@ -51,8 +51,8 @@ def put_sessions(node: Node, count: int = 400) -> dict:
   return sessions
 
 
-def wait_until_dropped(node: Node, sessions: dict):
-  """Waits until one of the values is in no segment any more."""
+def wait_until_dropped(node: Node, sessions: dict, due_in_seconds: int = 0):
+  """Waits until one of the values is in no segment any more. The node may not drop it until due."""
   def has_all() -> bool:
     try:
       log = b"".join(path.read_bytes() for path in Path(node.directory).glob("*.log"))
@@ -60,7 +60,7 @@ def wait_until_dropped(node: Node, sessions: dict):
       return True
     return all(value in log for value in list(sessions.values())[::50])
 
-  wait_until_none(has_all)
+  wait_until_none(has_all, 2 * due_in_seconds + harness.CONVERGE_SECONDS_MAX)
 
 
 def count_missing(node: Node, values: dict) -> int:

@@ -410,12 +410,13 @@ class ClockTest(HubAndEdgeTestCase):
 
   def test_an_edge_that_starts_with_a_wrong_clock_and_no_hub_forgets_nothing(self):
     # It goes by its last agreement, and by the time that it has run.
-    edge, lasting, brief = self.start_edge_with_keys(brief_seconds=30)
+    brief_seconds = 30
+    edge, lasting, brief = self.start_edge_with_keys(brief_seconds)
     edge.stop()
     self.hub.stop()
     clocks.set_clock(edge, 2 * clocks.HOUR)
     edge.start()
-    clocks.wait_until_dropped(edge, brief)
+    clocks.wait_until_dropped(edge, brief, due_in_seconds=brief_seconds)
     clocks.set_clock_right(edge)
     self.assertEqual(clocks.count_missing(edge, lasting), 0)
 
