@@ -1,7 +1,9 @@
 """The one loop that polls. No test sleeps: each wait is for a condition, and has a deadline."""
 
 import select
+import sys
 import time
+import traceback
 from typing import Callable, Union
 
 # Generous: the machine may be busy with other tests.
@@ -10,6 +12,15 @@ START_SECONDS_MAX = 60
 STOP_SECONDS_MAX = 60
 CONVERGE_SECONDS_MAX = 30
 VOTE_SECONDS_MAX = 60
+
+
+def _tell_of_close_wait(waited: float, seconds: float):
+  """On a busier machine such a wait may fail. tools/test.sh lists these lines at its end."""
+  stack = traceback.extract_stack()
+  in_tests = (frame for frame in reversed(stack) if "tests/harness/" not in frame.filename)
+  caller = next(in_tests, stack[0])
+  place = f"{caller.filename.rpartition('tests/')[2]}:{caller.lineno}"
+  print(f"\nclose wait: {waited:.0f} of {seconds:.0f} s at {place}", file=sys.stderr)
 
 
 def wait_until(condition: Callable[[], object], seconds: float = WAIT_SECONDS_MAX,
@@ -23,9 +34,11 @@ def wait_until(condition: Callable[[], object], seconds: float = WAIT_SECONDS_MA
   while True:
     begin = time.monotonic()
     result = condition()
-    if result:
-      return result
     end = time.monotonic()
+    if result:
+      if end - first > seconds / 2:
+        _tell_of_close_wait(end - first, seconds)
+      return result
     if end >= first + seconds:
       raise AssertionError(f"not within {seconds} s: {what() if callable(what) else what}")
     # Gives the processor away between two polls, and for longer if a poll starts a program.

@@ -3,14 +3,17 @@
 
   results.py count FILE        prints `PASSED FAILED`, and the targets that have failed
   results.py slowest FILE...   prints the ten test targets that have run longest
+  results.py close FILE...     prints the waits that have used over half of their time, if any
 
 A GoogleTest counts by its cases, every other test as one; a target that fails to build is one
 failure.
 """
 
 import collections
+import contextlib
 import fileinput
 import json
+import re
 import sys
 import urllib.parse
 import urllib.request
@@ -31,17 +34,22 @@ def count_cases(xml: str) -> Count:
   return Count(len(cases) - failed, failed)
 
 
+def output_of(result: dict[str, Any], name: str) -> str:
+  """Returns the text of a file that a test has left. One that was killed may leave none."""
+  for output in result.get("testActionOutput", []):
+    if output["name"] == name:
+      path = urllib.request.url2pathname(urllib.parse.urlparse(output["uri"]).path)
+      with contextlib.suppress(OSError), open(path, encoding="utf-8", errors="replace") as file:
+        return file.read()
+  return ""
+
+
 def count_result(result: dict[str, Any]) -> Count:
   """Counts one attempt of one test; its status has the last word over its test.xml."""
-  count = Count(0, 0)
-  for output in result.get("testActionOutput", []):
-    if output["name"] == "test.xml":
-      path = urllib.request.url2pathname(urllib.parse.urlparse(output["uri"]).path)
-      try:
-        with open(path, encoding="utf-8", errors="replace") as file:
-          count = count_cases(file.read())
-      except (OSError, ElementTree.ParseError):
-        pass  # A test that was killed may leave half a file.
+  try:
+    count = count_cases(output_of(result, "test.xml"))
+  except ElementTree.ParseError:
+    count = Count(0, 0)  # A test that was killed may leave half a file.
   if result["status"] in ("PASSED", "FLAKY"):
     return Count(max(count.passed, 1), count.failed)
   return Count(count.passed, max(count.failed, 1))
@@ -82,11 +90,22 @@ def slowest(lines: Iterable[str]) -> list[tuple[str, int]]:
   return milliseconds.most_common(10)
 
 
+def close_waits(lines: Iterable[str]) -> list[str]:
+  """Returns what tests/harness/waits.py has told of such waits, each with its test."""
+  return [f"{wait}, in {event['id']['testResult']['label']}"
+          for event in map(json.loads, lines)
+          for wait in re.findall(r"^close wait: (.*)$",
+                                 output_of(event.get("testResult", {}), "test.log"), re.MULTILINE)]
+
+
 def main(action: str, *paths: str) -> None:
   with fileinput.input(paths, encoding="utf-8") as events:
     if action == "count":
       total, labels = count_events(events)
       print(*total, *labels)
+    elif action == "close":
+      if waits := close_waits(events):
+        print("\nThese waits have used over half of their time:", *waits, sep="\n  ")
     else:
       for label, milliseconds in slowest(events):
         print(f"{milliseconds / 1000:5.0f} s  {label}")

@@ -16,14 +16,15 @@ ONE_OF_THREE_FAILED = """<testsuites><testsuite>
 TWO_PASSED = "<testsuites><testsuite><testcase/><testcase/></testsuite></testsuites>"
 
 
-def result(label, status, xml=None, attempt=1):
-  """Returns the event of one attempt, whose test.xml holds `xml`."""
+def result(label, status, xml=None, attempt=1, log=None):
+  """Returns the event of one attempt, whose test.xml holds `xml`, and whose test.log `log`."""
   outputs = []
-  if xml is not None:
-    descriptor, path = tempfile.mkstemp(suffix=".xml", dir=os.environ.get("TEST_TMPDIR"))
-    with os.fdopen(descriptor, "w") as file:
-      file.write(xml)
-    outputs.append({"name": "test.xml", "uri": "file://" + path})
+  for name, text in (("test.xml", xml), ("test.log", log)):
+    if text is not None:
+      descriptor, path = tempfile.mkstemp(dir=os.environ.get("TEST_TMPDIR"))
+      with os.fdopen(descriptor, "w") as file:
+        file.write(text)
+      outputs.append({"name": name, "uri": "file://" + path})
   return {"id": {"testResult": {"label": label, "run": 1, "shard": 1, "attempt": attempt}},
           "testResult": {"status": status, "testActionOutput": outputs}}
 
@@ -72,6 +73,12 @@ class ResultsTest(unittest.TestCase):
               ran("//on_disk", 9000, executionInfo={"cachedRemotely": True}),
               json.dumps(completed("//built", completed={"success": True}))]
     self.assertEqual(results.slowest(events), [("//shards", 4000), ("//whole", 3000)])
+
+  def test_close_waits_are_listed_with_their_tests(self):
+    events = [result("//a", "PASSED", log="test_b ... \nclose wait: 29 of 30 s at a.py:7\nok\n"),
+              result("//calm", "PASSED", log="ok\n"), result("//killed", "TIMEOUT"),
+              completed("//built", completed={"success": True})]
+    self.assertEqual(results.close_waits(map(json.dumps, events)), ["29 of 30 s at a.py:7, in //a"])
 
 
 if __name__ == "__main__":

@@ -81,8 +81,8 @@ count_bazel() {
 # Prints the summary, and returns whether all has passed.
 sum_up() {
   printf '\nThe slowest tests, without those whose result was cached:\n'
-  find "$work" -name 'events.*' -exec python3 tools/test/results.py slowest {} + ||
-    echo "Bazel's events cannot be read."
+  find "$work" -name 'events.*' -exec python3 tools/test/results.py slowest {} + \
+    -exec python3 tools/test/results.py close {} + || echo "Bazel's events cannot be read."
   printf '\nThe stages:\n'
   printf '%s\n' "${times[@]}"
   printf '%7s  in all\n\n' "$(clock $SECONDS)"
