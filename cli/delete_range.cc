@@ -14,6 +14,7 @@
 #include "cli/client/completeness.h"
 #include "cli/client/key_listing.h"
 #include "cli/client/outcome.h"
+#include "cli/client/stub_calls.h"
 #include "cli/mirror/mirror_warnings.h"
 #include "cli/range_flags.h"
 #include "cli/sessions/session_records.h"
@@ -33,10 +34,7 @@ absl::StatusOr<v1::CountResponse> Count(const v1::KeyRange& range, Client& clien
                                         const Session& session) {
   absl::StatusOr<v1::CountResponse> response =
       client.Count(range, session.is_timeout_given ? session.timeout : kCountTimeout);
-  if (absl::IsUnimplemented(response.status())) {
-    return absl::UnimplementedError(absl::StrCat(
-        client.endpoint(), " is of an earlier version, which cannot delete ranges: update it"));
-  }
+  SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), client.endpoint(), "cannot delete ranges"));
   return response;
 }
 
@@ -88,6 +86,7 @@ absl::StatusOr<uint64_t> DeleteCounted(const std::vector<v1::KeyRange>& ranges, 
                                        Client& client, Session& session) {
   Progress progress(session.error, "deleted");
   const Interrupt interrupt;
+  const std::string first = client.endpoint();  // Each node counts the deletes in its own copy.
   uint64_t deleted_count = 0;
   absl::Status status;
   for (const v1::KeyRange& range : ranges) {
@@ -98,6 +97,8 @@ absl::StatusOr<uint64_t> DeleteCounted(const std::vector<v1::KeyRange>& ranges, 
     });
     if (!status.ok()) break;
   }
+  if (client.endpoint() != first)
+    progress.Say(absl::StrCat("slipctl: the count is approximate, as ", first, " did not finish"));
   if (status.ok()) return deleted_count;
   status =
       WithMessage(status, absl::StrCat(status.message(), "; at least ", FormatCount(deleted_count),

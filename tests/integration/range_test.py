@@ -327,6 +327,23 @@ class EndedDeleteTest(harness.TestCase):
                      f"slipctl: lost the connection to {self.fake.endpoint}; at least 5 of 9 keys "
                      "are deleted; the same command goes on from there")
 
+  def test_a_count_that_two_nodes_have_made_is_called_approximate(self):
+    def delete(_request, context):
+      yield b"\x08\x05"
+      context.abort(grpc.StatusCode.UNAVAILABLE, "gone")
+
+    def delete_again(_request, _context):  # None of those deletes has reached this node.
+      yield b"\x08\x09"
+
+    self.fake.add(fake_node.KV + "DeleteRange", delete)
+    other = fake_node.FakeNode({fake_node.KV + "DeleteRange": delete_again})
+    self.addCleanup(other.stop)
+    result = slipctl("delete", "--prefix", "a", "--yes",
+                     endpoint=f"{self.fake.endpoint},{other.endpoint}")
+    self.assertEqual((result.code, result.text), (OK, f"deleted {5 + 9} keys\n"))
+    self.assertEqual(result.error.splitlines()[-1],
+                     f"slipctl: the count is approximate, as {self.fake.endpoint} did not finish")
+
   def test_shows_progress_on_a_terminal(self):
     shown = threading.Event()
 
