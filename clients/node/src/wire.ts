@@ -40,9 +40,16 @@ export function toLevel(level: Level | undefined): WireLevel {
   return number;
 }
 
+const LONE_SURROGATE =
+  "a key or a value has a lone surrogate, as of a character that was cut in two: U+FFFD takes " +
+  "its place, so different keys may become one";
+
 /** Returns a copy, as the caller's bytes may change before a call is repeated. */
 export function toBytes(bytes: Bytes): Buffer {
-  if (typeof bytes === "string") return Buffer.from(bytes);
+  if (typeof bytes === "string") {
+    if (!bytes.isWellFormed()) warn("surrogate", LONE_SURROGATE);
+    return Buffer.from(bytes);
+  }
   if (bytes instanceof Uint8Array) return Buffer.from(bytes);
   throw new TypeError(`a key or a value is a string or a Uint8Array, not ${typeof bytes}`);
 }

@@ -133,6 +133,16 @@ test("each call warns once of an option or an argument that it does not know", a
   assert.deepEqual(await warningsOf("put", new Date()), ["put ignores an argument"]);
 });
 
+test("text that has no UTF-8 is stored with a warning", async (t) => {
+  const { mock } = t.mock.method(process, "emitWarning", () => {});
+  const whole = "text/\u{1f600}";
+  await db.put(whole, whole);
+  assert.equal(mock.calls.length, 0);
+  await db.put(whole.slice(0, -1), "");
+  assert.match(mock.calls[0].arguments[0], /lone surrogate/);
+  assert.deepEqual(await keysOf("text/"), ["text/\ufffd", whole]);
+});
+
 test("another library's name for an option is refused, and the right one named", async () => {
   await db.deletePrefix("options/");
   for (const [call, name, right] of [
