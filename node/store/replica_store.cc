@@ -311,12 +311,14 @@ absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady, absl::Time w
   SLIP_ASSIGN_OR_RETURN(const bool has_more_for_clock, clock_trust_.Step(*engine_, wall));
   // A key that enters quarantine, or leaves it, changes the tree, unless the floor collects it.
   const storage::Floor floor = is_damaged_ ? engine_->floor() : storage::Floor();
-  if (const uint64_t count = tree_.mark_count() + floor.hlc + floor.expiry_horizon_ms;
-      checked_change_count_.exchange(count) != count) {
-    // Before the floor rises over a delete that has healed a key. On a full disk it is tried again.
-    if (!quarantine_->Release().ok()) checked_change_count_ = UINT64_MAX;
+  const uint64_t count = tree_.mark_count() + floor.hlc + floor.expiry_horizon_ms;
+  const bool has_changed = checked_change_count_.exchange(count) != count;
+  // Before the floor rises over a delete that has healed a key. On a full disk it is tried again.
+  if (has_changed && !quarantine_->Release().ok()) checked_change_count_ = UINT64_MAX;
+  // The engine counts a collected key for a while longer, and nothing tells when that ends.
+  if (has_changed || is_damaged_) {
     is_damaged_ = !CheckUndamaged().ok();
-    if (is_damaged_ || !quarantine_->last()->keys.empty())
+    if (is_damaged_ ? has_changed : !quarantine_->last()->keys.empty())
       SLIP_RETURN_IF_ERROR(quarantine_->Current().status());
   }
   if (is_damaged_ || clock_trust_.lost().count != 0) clock_trust_.Count(engine_->stats());

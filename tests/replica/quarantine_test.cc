@@ -54,6 +54,25 @@ TEST_F(QuarantineTest, AKeyThatIsDamagedEverywhereStopsNoFloorNoJoinAndNoQuorum)
   EXPECT_OK(cluster_.at(added).store().CheckUndamaged());
 }
 
+TEST_F(QuarantineTest, NobodyTellsOfADamagedKeyOnceItIsCollectedThoughNothingIsWritten) {
+  Grow();
+  // Beside so many keys it is worth no checkpoint, and so stays in memory after the sweep.
+  for (int number = 0; number < 100; ++number) cluster_.Put(0, absl::StrCat("other", number), "");
+  const int64_t end_ms = absl::ToUnixMillis(cluster_.now() + absl::Seconds(40));
+  cluster_.Write(0,
+                 {{.key = "k", .value = kValue, .expires_at_ms = static_cast<uint64_t>(end_ms)}});
+  Settle();
+  for (size_t index = 0; index < 3; ++index) Damage(index);
+  Pass(absl::Seconds(40));
+  ASSERT_THAT(ProblemsOf(0), testing::HasSubstr("damaged keys"));
+  Collect(0);
+  Pass(absl::Minutes(2));
+  for (size_t index = 0; index < 3; ++index) {
+    ASSERT_OK(cluster_.at(index).store().CheckUndamaged());
+    EXPECT_EQ(ProblemsOf(index), "");
+  }
+}
+
 TEST_F(QuarantineTest, ADamagedRecordThatComesBackIsNoFaultOfReplication) {
   Grow();
   cluster_.Put(0, "k", kValue);
