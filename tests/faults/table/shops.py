@@ -9,6 +9,7 @@ from tests.faults.table.machine import wait_until_none
 from tests.faults.table.sites import SECONDS_MAX, TILL, Needs, Site
 from tests.faults.table.till import COUNTER, Till
 from tests.faults.table.workload import Workload
+from tests.harness.cluster import admin
 
 TillAccident = Callable[[Site, Workload, Till], Strike]
 
@@ -74,6 +75,9 @@ def till_gets_a_new_disk_offline(site: Site, workload: Workload, till: Till) -> 
   with site.cut_off(site.edge):
     site.edge.boot()
     till.sell_some()
+  # Only the hub can tell a new disk that its uploads are not empty.
+  wait_until_none(lambda: [each.prefix for each in site.edge.report().mirrors
+                           if each.phase == admin.MIRROR_PHASE_CONNECTING], SECONDS_MAX)
   return _stopped(site)
 
 
