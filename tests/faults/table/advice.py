@@ -26,8 +26,19 @@ class Operator:
     self.has_seen_a_notice = False  # One that asks for nothing, and ends after a day.
 
   def follow_advice(self, seconds: float):
-    """Returns when no machine has anything to do. It asks again after each kind of deed."""
-    wait_until_none(self._act, seconds)
+    """Returns when no machine has anything to do. It asks again after each kind of deed.
+
+    A deed takes time too, so each that is new starts the wait over. One that is repeated does not.
+    """
+    known_deeds = set(self.deeds)
+
+    def tasks_without_a_new_deed() -> str:
+      tasks = self._act()
+      return tasks if set(self.deeds) == known_deeds else ""
+
+    wait_until_none(tasks_without_a_new_deed, seconds)
+    if set(self.deeds) != known_deeds:
+      self.follow_advice(seconds)
 
   def end_accident(self):
     """Does what an operator would who knew the cause."""
@@ -142,6 +153,11 @@ class Operator:
       machine.delete(key, level=kv.LEVEL_ALL)
     return bool(values)
 
+  def apply_again(self, _: Machine) -> bool:
+    """The version of any other apply must arrive by itself."""
+    folder = self._workload.folder
+    return folder.is_in_doubt and not folder.apply()
+
   def start_over(self, machine: Machine, until: str) -> bool:
     if self._is_past(until) or f"start_over at {machine}" in self.deeds:
       return False
@@ -200,6 +216,7 @@ ADVICE = (
      Operator.resume_mirror),
     (r'has set aside .* slipctl scan "(?P<prefix>[^"]+)" at the hub, and delete',
      Operator.take_replaced_values),
+    (r"The present version of .* does not run yet", Operator.apply_again),
     (rf"{_UNTIL}.*at once after `slipctl member start-over`", Operator.start_over),
     (r"slipctl import (?P<path>\S+) if they are wanted", Operator.import_unconfirmed),
     (r"has set data aside .* in (?P<path>\S+); take", Operator.delete_folder),

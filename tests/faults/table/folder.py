@@ -72,6 +72,7 @@ class Folder:
   def __init__(self, site: Site):
     self._site = site
     self._version = 0  # The last one that was tried.
+    self.is_in_doubt = False  # That apply has failed, or has said that it could not read all keys.
     self._syncs = {machine: _Sync(site, machine) for machine in {site.entry, site.edge}}
 
   def apply(self, seconds: float = SECONDS_MAX) -> str:
@@ -89,6 +90,7 @@ class Folder:
     done = harness.run(
         [harness.SLIPCTL, "apply", source, "--prune", "--yes", f"--timeout={seconds}s",
          *_flags_for(voters)], seconds=seconds + 2 * SECONDS_MAX, **site.clock.variables)
+    self.is_in_doubt = done.code != 0 or "keys are missing" in done.error
     return f"apply has ended with {done.code}: {done.error}" if done.code else ""
 
   def behind(self, machines: List[Machine]) -> List[str]:
