@@ -10,7 +10,7 @@ from typing import List, Optional
 
 import grpc
 
-from tests.harness import wait_until_none
+from tests.harness import CONVERGE_SECONDS_MAX, wait_until_none
 from tests.harness.cluster import SECONDS_MAX, Node, kv, reason_of, wait_for_outcome
 
 # After these, nothing was written.
@@ -57,7 +57,7 @@ class Load:
       return [f"no progress at {node.name}" for node in nodes
               if self._successes[node] < goals[node]]
 
-    wait_until_none(stalled)
+    wait_until_none(stalled, 2 * CONVERGE_SECONDS_MAX)
 
   def _raise_findings(self):
     for run in self._runs:

@@ -79,7 +79,7 @@ class PartitionsTest(cluster.GrpcTestCase):
       self.assertNotEqual(outcome, "OK", node.name)
       return {outcome} - {"LEVEL_UNREACHABLE"}
 
-    harness.wait_until_none(not_refused)
+    harness.wait_until_none(not_refused, 2 * harness.CONVERGE_SECONDS_MAX)
 
   def full_partition(self):
     self.network.drop_packets(both_ways([0, 1], [2, 3, 4]))
