@@ -11,16 +11,17 @@ ROWS = b"".join(b"row/%d\tvalue\n" % number for number in range(50_000))
 
 class CutLinkTest(nodes.NetworkTestCase):
 
-  def start_import_and_cut_first_node(self) -> subprocess.Popen:
+  def start_import_and_cut_first_node(self, after_key: bytes, seconds: int) -> subprocess.Popen:
+    """The import leaves that node when it has been silent for `seconds`."""
     n1, n2, _ = self.start_cluster()
     self.address = n1.endpoint.partition(":")[0]
-    command = [harness.SLIPCTL, "import", "--format=tsv", "--keep-going", "--timeout=5s",
+    command = [harness.SLIPCTL, "import", "--format=tsv", "--keep-going", f"--timeout={seconds}s",
                f"--tls-dir={self.tls_dir}", f"--endpoint={n1.endpoint},{n2.endpoint}"]
     load = self.enterContext(
         subprocess.Popen(command, stdin=subprocess.PIPE, env=harness.environment()))
     load.stdin.write(ROWS)
     load.stdin.flush()
-    cluster.wait_for_outcome("OK", n2.get, b"row/0")
+    cluster.wait_for_outcome("OK", n2.get, after_key)
     rule = ("iif", "lo", "to", self.address, "blackhole")
     subprocess.run(["ip", "rule", "add", *rule], check=True)
     self.addCleanup(subprocess.run, ["ip", "rule", "delete", *rule], check=True)
@@ -37,14 +38,15 @@ class CutLinkTest(nodes.NetworkTestCase):
     self.assertEqual(self.sockets("fin-wait-1"), "")
 
   def test_an_import_takes_back_what_waits_for_the_node_that_it_has_left(self):
-    load = self.start_import_and_cut_first_node()
+    load = self.start_import_and_cut_first_node(b"row/0", seconds=5)
     load.communicate(ROWS + b"last\tvalue\n", timeout=2 * nodes.SECONDS_MAX)
     self.assertEqual(load.returncode, 0)
     self.assertEqual(self.nodes[1].get(b"last").value, b"value")
     self.assert_nothing_is_left_to_send()
 
   def test_a_command_that_is_killed_leaves_nothing_in_the_kernel(self):
-    load = self.start_import_and_cut_first_node()
+    # With rows left in the pipe, the next write would block until the import has left the node.
+    load = self.start_import_and_cut_first_node(b"row/49999", nodes.SECONDS_MAX)
     load.stdin.write(ROWS[:60_000])
     load.stdin.flush()
 
