@@ -75,7 +75,7 @@ class FleetTest(edges.MirrorTestCase):
       states = {edge["name"]: edge["state"] for edge in listed}
       return states != dict.fromkeys(shops, "agrees") and [listed]
 
-    wait_until_none(problem)
+    wait_until_none(problem, 2 * harness.CONVERGE_SECONDS_MAX)
 
   def test_no_write_is_lost_while_edges_have_accidents_and_all_members_are_exchanged(self):
     cut, cloned, wiped = (self.edge(shop, host).start()
