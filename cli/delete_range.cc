@@ -98,7 +98,7 @@ absl::StatusOr<uint64_t> DeleteCounted(const std::vector<v1::KeyRange>& ranges, 
     if (!status.ok()) break;
   }
   if (client.endpoint() != first)
-    progress.Say(absl::StrCat("slipctl: the count is approximate, as ", first, " did not finish"));
+    progress.Say("slipctl: the count is approximate, as another node took over from " + first);
   if (status.ok()) return deleted_count;
   status =
       WithMessage(status, absl::StrCat(status.message(), "; at least ", FormatCount(deleted_count),

@@ -341,8 +341,8 @@ class EndedDeleteTest(harness.TestCase):
     result = slipctl("delete", "--prefix", "a", "--yes",
                      endpoint=f"{self.fake.endpoint},{other.endpoint}")
     self.assertEqual((result.code, result.text), (OK, f"deleted {5 + 9} keys\n"))
-    self.assertEqual(result.error.splitlines()[-1],
-                     f"slipctl: the count is approximate, as {self.fake.endpoint} did not finish")
+    self.assertEqual(result.error.splitlines()[-1], "slipctl: the count is approximate, as "
+                     f"another node took over from {self.fake.endpoint}")
 
   def test_shows_progress_on_a_terminal(self):
     shown = threading.Event()

@@ -41,8 +41,8 @@ export function toLevel(level: Level | undefined): WireLevel {
 }
 
 const LONE_SURROGATE =
-  "a key or a value has a lone surrogate, as of a character that was cut in two: U+FFFD takes " +
-  "its place, so different keys may become one";
+  "a key or a value has a lone surrogate, such as half of an emoji: U+FFFD takes its place, " +
+  "so different keys may become one";
 
 /** Returns a copy, as the caller's bytes may change before a call is repeated. */
 export function toBytes(bytes: Bytes): Buffer {
