@@ -6,7 +6,7 @@
 
 namespace slipstream::base {
 
-inline constexpr absl::string_view kProgramVersion = "0.6.0";
+inline constexpr absl::string_view kProgramVersion = "0.7.0";
 
 }  // namespace slipstream::base
 

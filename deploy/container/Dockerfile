@@ -1,6 +1,6 @@
 # The context is the source tree. The first build compiles it, which takes some minutes:
 #
-#   docker build --tag slipstream:0.6.0 --file deploy/container/Dockerfile .
+#   docker build --tag slipstream:0.7.0 --file deploy/container/Dockerfile .
 #
 # Or it is a folder with the packages of tools/package.sh, such as dist.
 

@@ -2,7 +2,7 @@
 name: slipstream
 
 x-confined: &confined
-  image: slipstream:0.6.0
+  image: slipstream:0.7.0
   # It is built from the Dockerfile. What a registry has under this name is somebody else's.
   pull_policy: never
   read_only: true

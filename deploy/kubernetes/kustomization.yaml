@@ -12,4 +12,4 @@ images:
   - name: slipstream
     # Where you have pushed the image of deploy/container.
     newName: registry.example/slipstream
-    newTag: 0.6.0
+    newTag: 0.7.0

@@ -10,4 +10,4 @@ images:
   - name: slipstream
     # As in ../kustomization.yaml.
     newName: registry.example/slipstream
-    newTag: 0.6.0
+    newTag: 0.7.0
