@@ -42,10 +42,6 @@ absl::Status NotTheNextStep(const AuthorityDirectory& authority) {
 absl::Status CheckMember(Client& client, const std::string& authority, Need need) {
   SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, client.Status());
   const auto& believed = status.authorities();
-  if (believed.empty()) {
-    return absl::UnimplementedError(
-        absl::StrCat(client.endpoint(), " is of a version that does not name its authorities"));
-  }
   const bool is_ready = need == Need::kBelieve ? std::find(believed.begin(), believed.end(),
                                                            authority) != believed.end()
                                                : status.certificate_issuer() == authority;
@@ -159,7 +155,7 @@ absl::Status AuthorityReplacement::CheckNobodyIsLeftOut(absl::Time now) {
     // By name, as for revoke: a client may have been given another role since.
     const auto is_its = [&](const Holder& holder) { return holder.identity.name == identity.name; };
     const bool is_named = std::any_of(holders_.begin(), holders_.end(), is_its);
-    if (IsOfEdge(identity)) edges_[identity.name] = is_named;
+    if (IsOfEdge(identity)) edges_.insert(identity.name);
     if (!is_named && (session_ == nullptr || !IsOfEdge(identity))) left_out.insert(identity.name);
   }
   if (left_out.empty()) return absl::OkStatus();

@@ -7,8 +7,8 @@
 #ifndef SLIPSTREAM_CLI_AUTHORITY_REPLACEMENT_H_
 #define SLIPSTREAM_CLI_AUTHORITY_REPLACEMENT_H_
 
-#include <map>
 #include <ostream>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -51,7 +51,7 @@ class AuthorityReplacement {
   std::vector<Holder>& holders_;
   const Session* const session_;
   std::ostream& notes_;
-  std::map<std::string, bool> edges_;  // As CheckEdges takes them.
+  std::set<std::string> edges_;  // As CheckEdges takes them.
 };
 
 }  // namespace slipstream::cli

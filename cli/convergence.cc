@@ -54,7 +54,7 @@ absl::StatusOr<std::string> Convergence::FindObstacle(const v1::RootResponse& be
   // Even when all has arrived there is one more look: if the writes have ended, it finds one root.
   if (roots_.has_agreed_ms_ago()) {
     agreed_at_ = began_at;
-  } else if (!roots_.token().empty()) {  // Earlier versions give none.
+  } else if (!roots_.token().empty()) {
     if (token_.empty()) {
       token_ = roots_.token();
       token_noted_at_ = began_at;
@@ -72,11 +72,8 @@ absl::StatusOr<std::string> Convergence::AwaitAll(const std::string& token, Clie
   request.set_level(v1::LEVEL_ALL);
   const absl::Status status =
       client.Wait(request, std::min(deadline_ - node::SteadyNow(), kMarksTimeout)).status();
-  const std::string reason = base::ReasonOf(status);
-  // Beside a version without levels, equal roots are all there is to wait for.
-  const bool lacks_levels = absl::IsUnimplemented(status) || reason == gossip::kReasonMemberOld;
-  if (status.ok() || (lacks_levels && token.empty())) return "";
-  if (!lacks_levels && reason != gossip::kReasonOutcomeUnknown) return status;
+  if (status.ok()) return "";
+  if (base::ReasonOf(status) != gossip::kReasonOutcomeUnknown) return status;
   return token.empty() ? "not converged: the roots are equal, but not every member votes yet"
                        : "not converged: not every member has all that was written before the wait";
 }

@@ -14,7 +14,6 @@
 #include "cli/client/completeness.h"
 #include "cli/client/key_listing.h"
 #include "cli/client/outcome.h"
-#include "cli/client/stub_calls.h"
 #include "cli/mirror/mirror_warnings.h"
 #include "cli/range_flags.h"
 #include "cli/sessions/session_records.h"
@@ -32,10 +31,7 @@ namespace {
 // Returns how many keys of `range` the node has that is to delete them.
 absl::StatusOr<v1::CountResponse> Count(const v1::KeyRange& range, Client& client,
                                         const Session& session) {
-  absl::StatusOr<v1::CountResponse> response =
-      client.Count(range, session.is_timeout_given ? session.timeout : kCountTimeout);
-  SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), client.endpoint(), "cannot delete ranges"));
-  return response;
+  return client.Count(range, session.is_timeout_given ? session.timeout : kCountTimeout);
 }
 
 // A range may be empty by deletes whose outcome was unknown. A node that finds nothing to delete

@@ -142,7 +142,7 @@ absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(
       v1::ListRequest part = request;
       *part.mutable_range() = range;
       SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(part, *client, completeness, take)
-                                   : ListKeys(part, *client, completeness, session.error, take));
+                                   : client->List(part, take, completeness));
     }
     const bool is_trusted =
         client->endpoint() == first_endpoint || allow_behind_.value() == node::IfBehind::kAllow;

@@ -150,6 +150,8 @@ absl::StatusOr<ExitCode> ImportCommand::Import(Session& session) const {
   }
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session, consistency));
+  // An old node would store the keys without their expiry.
+  SLIP_RETURN_IF_ERROR(client->CheckVersion());
   ByteInput input(file.stream());
   if (sessions_) return StoreSessions(input, options, *client, session);
   if (!keep_going_) {

@@ -81,7 +81,7 @@ absl::StatusOr<ExitCode> ScanCommands::Scan(Session& session) const {
   SLIP_RETURN_IF_ERROR(PreferCurrentNode(*client, session.nodes));
   Completeness completeness;
   SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(request, *client, completeness, print)
-                               : ListKeys(request, *client, completeness, session.error, print));
+                               : client->List(request, print, completeness));
   SLIP_RETURN_IF_ERROR(completeness.Conclude(allow_behind_.value(), session.error));
   return ExitCode::kOk;
 }

@@ -46,7 +46,7 @@ absl::Status AskNodesForBackup(Client& client, const Session& session, node::IfB
                                AskForBackup ask);
 
 // The same for a backup by calls that no node refuses, as an export is: moves `client` to a node
-// whose status has no problem, and returns that status. Version 0.2.0 never tells of one.
+// whose status has no problem, and returns that status.
 absl::StatusOr<v1::StatusResponse> MoveToNodeForBackup(Client& client, const Session& session,
                                                        node::IfBehind if_behind);
 

@@ -46,6 +46,13 @@ absl::Status NoAnswerError(const CallOptions& call) {
   return InDoubt(MarkAsOfCall(error), call.effect);
 }
 
+absl::Status TooOldError(absl::string_view endpoint) {
+  return MarkAsOfCall(absl::UnimplementedError(
+      absl::StrCat(endpoint,
+                   " is no Slipstream node, or is too old: upgrade it to 0.6.0 first, or stop all "
+                   "nodes and start this version on the same data")));
+}
+
 absl::Status ErrorOf(const grpc::Status& status, const grpc::ClientContext& context,
                      const CallOptions& call) {
   if (status.ok()) return absl::OkStatus();
@@ -77,10 +84,7 @@ absl::Status ErrorOf(const grpc::Status& status, const grpc::ClientContext& cont
     return InDoubt(WithMessage(error, absl::StrCat("lost the connection to ", call.endpoint)),
                    call.effect);
   }
-  if (absl::IsUnimplemented(error)) {
-    return WithMessage(
-        error, absl::StrCat(call.endpoint, " does not know this call; is it a Slipstream node?"));
-  }
+  if (absl::IsUnimplemented(error)) return TooOldError(call.endpoint);
   error = WithMessage(error, absl::StrCat(call.endpoint, ": ", error.message()));
   // So gRPC tells of a stream that was reset.
   return absl::IsCancelled(error) || absl::IsInternal(error) ? InDoubt(error, call.effect) : error;

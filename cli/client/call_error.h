@@ -34,6 +34,9 @@ struct CallOptions {
 
 absl::Status NoAnswerError(const CallOptions& call);
 
+// Returns UNIMPLEMENTED, for what does not know a call or shows a version before 0.6.0.
+absl::Status TooOldError(absl::string_view endpoint);
+
 // Returns the error of a call on a connection that stood when the call began.
 absl::Status ErrorOf(const grpc::Status& status, const grpc::ClientContext& context,
                      const CallOptions& call);

@@ -22,7 +22,6 @@
 #include "cli/client/call_error.h"
 #include "cli/client/call_events.h"
 #include "cli/client/classify.h"
-#include "cli/client/expiry.h"
 #include "cli/client/node_cursor.h"
 #include "cli/client/outcome.h"
 #include "cli/client/pipeline_loop.h"
@@ -41,10 +40,15 @@ namespace {
 constexpr absl::Duration kStreamWait = absl::Seconds(5);
 // Twice the time after which a node tells a watcher that nothing has changed.
 constexpr absl::Duration kWatchSilence = absl::Seconds(10);
-constexpr absl::string_view kLacksMirrors = "knows no mirrors";
 
 bool IsSilence(const absl::Status& status) {
   return IsOfCall(status) && absl::IsDeadlineExceeded(status) && base::ReasonOf(status).empty();
+}
+
+// Whether it names a version from 0.1.0 to 0.5.x.
+bool IsOfOldNode(const absl::StatusOr<v1::StatusResponse>& status) {
+  return status.ok() && status->program_version().find('.', 2) == 3 &&
+         status->program_version() < "0.6";
 }
 
 absl::Duration ClockOffsetOf(const absl::StatusOr<v1::StatusResponse>& status) {
@@ -64,16 +68,6 @@ class Client::Connection : public NodeCursor {
   Effect write_effect() {
     return consistency().level() == v1::LEVEL_UNSPECIFIED ? Effect::kWrite : Effect::kWriteAtLevel;
   }
-  // Returns `request` as the present node understands it.
-  template <typename Request>
-  Request Adapt(Request request) {
-    if constexpr (requires { request.mutable_operations(); }) {
-      for (v1::Operation& each : *request.mutable_operations()) {
-        if (each.expires_at_ms() != 0 && NeedsTtl()) ReplaceExpiryByTtl(each);
-      }
-    }
-    return request;
-  }
 
   // Makes one unary call: `method` of the stub that `stub` returns.
   template <typename Stub, typename Request, typename Response>
@@ -83,11 +77,7 @@ class Client::Connection : public NodeCursor {
                                const Request& request, Effect effect, absl::Duration timeout) {
     while (true) {
       absl::StatusOr<Response> response =
-          Call(method, (this->*stub)(), Adapt(request), {endpoint(), timeout, effect});
-      if (IsForLackOfSerial(response.status())) {
-        response = IfEarlier(MarkAsOfCall(absl::UnimplementedError("")), endpoint(),
-                             "knows no level serial");
-      }
+          Call(method, (this->*stub)(), request, {endpoint(), timeout, effect});
       // A caller with a deadline of its own has no time for a second silence.
       if (IsSilence(response.status()) && (is_retrying || timeout < call_timeout()))
         return response;
@@ -119,7 +109,8 @@ class Client::Connection : public NodeCursor {
     // Behind one address, the node that was asked first need not be the one that answers.
     if (consistency().is_binding() && response->level() == v1::LEVEL_UNSPECIFIED) {
       return base::WithReason(
-          absl::UnknownError(absl::StrCat(endpoint(), " did the write, but ", kLacksConsistency)),
+          absl::UnknownError(absl::StrCat("the write was done without its level, as ",
+                                          TooOldError(endpoint()).message())),
           gossip::kReasonOutcomeUnknown);
     }
     const absl::Status kept = Keep(response->token());
@@ -177,51 +168,33 @@ class Client::Connection : public NodeCursor {
 
   // Hands the items of a listing to `take`, from one node after the other.
   template <typename Request, typename Response>
-  absl::Status ReadListing(StartStream<Request, Response> start, Request request,
-                           absl::Duration timeout, TakeItems take, Completeness& completeness) {
+  absl::Status ReadListing(StartStream<Request, Response> start, Request request, TakeItems take,
+                           Completeness& completeness) {
     absl::Status taken;
-    bool has_begun = false;
-    absl::Status lost;  // How the last node that knew the call has ended it.
     while (true) {
       const std::string begun_at = request.page_token();
-      const absl::Status status =
-          ReadItems(start, request, timeout, completeness, [&](const Items& items) {
-            has_begun = has_begun || !items.empty();
-            return taken = take(items);
-          });
+      const absl::Status status = ReadItems(
+          start, request, completeness, [&](const Items& items) { return taken = take(items); });
       // An error of `take` is no node's.
       if (status.ok() || !taken.ok()) return status;
       if (completeness.Retries(endpoint(), status, [this] { return MoveOn(); })) continue;
-      if (!absl::IsUnimplemented(status)) lost = status;
       if (Leave(status, Effect::kNone)) continue;
       // A node that is well gives up the call of a client that stands still, as in a pager.
       const bool is_lost = IsTransient(status) && !IsSilence(status);
       if (is_lost && request.page_token() != begun_at && Reconnect().ok()) continue;
-      if (!has_begun || !absl::IsUnimplemented(status)) return status;
-      return WithMessage(lost, absl::StrCat(lost.message(), "; ", endpoint(),
-                                            " is of an earlier version and cannot go on"));
+      return status;
     }
   }
 
  private:
-  // A node takes a level that it does not know for a wrong message. Touch came with this level, and
-  // changes nothing without a key.
-  bool IsForLackOfSerial(const absl::Status& status) {
-    return consistency().level() == v1::LEVEL_SERIAL &&
-           base::ReasonOf(status) == base::kReasonMessageInvalid &&
-           absl::IsUnimplemented(Call(&v1::KvService::Stub::Touch, kv(), v1::TouchRequest(),
-                                      {endpoint(), call_timeout()})
-                                     .status());
-  }
-
   // Hands the items that this node gives to `take`, and makes `request` ask for what is left.
   template <typename Request, typename Response>
   absl::Status ReadItems(StartStream<Request, Response> start, Request& request,
-                         absl::Duration timeout, Completeness& completeness, TakeItems take) {
+                         Completeness& completeness, TakeItems take) {
     const bool is_bounded = ItemsMaxOf(request) != 0;
     bool is_complete = false;
     const absl::Status status = ReadStream(
-        start, consistency().Attach(request), Effect::kNone, Silence(timeout),
+        start, consistency().Attach(request), Effect::kNone, Silence(call_timeout()),
         [&](const Response& response) -> absl::Status {
           is_complete = false;
           SLIP_RETURN_IF_ERROR(completeness.AdmitPage(endpoint(), response));
@@ -257,7 +230,6 @@ Client::Client(std::unique_ptr<Connection> connection) : connection_(std::move(c
 
 Client::~Client() = default;
 
-absl::Status Client::StartOver() { return connection_->StartOver(); }
 absl::Status Client::MoveOn() { return connection_->MoveOn(); }
 
 absl::Status Client::Retry(const TimeLimit& limit, absl::FunctionRef<absl::Status()> attempt) {
@@ -327,13 +299,11 @@ absl::StatusOr<v1::TransactResponse> Client::Transact(const v1::TransactRequest&
 }
 
 absl::StatusOr<v1::IncrementResponse> Client::Increment(const v1::IncrementRequest& request) {
-  const auto response = connection_->Write(&v1::KvService::Stub::Increment, request);
-  return response.ok() ? response : IfEarlier(response.status(), endpoint(), "cannot increment");
+  return connection_->Write(&v1::KvService::Stub::Increment, request);
 }
 
 absl::StatusOr<v1::TouchResponse> Client::Touch(const v1::TouchRequest& request) {
-  const auto response = connection_->Write(&v1::KvService::Stub::Touch, request);
-  return response.ok() ? response : IfEarlier(response.status(), endpoint(), "cannot touch keys");
+  return connection_->Write(&v1::KvService::Stub::Touch, request);
 }
 
 absl::StatusOr<v1::CountResponse> Client::Count(const v1::KeyRange& range, absl::Duration timeout) {
@@ -346,22 +316,14 @@ absl::StatusOr<v1::WaitResponse> Client::Wait(const v1::WaitRequest& request,
                                               absl::Duration timeout) {
   absl::StatusOr<v1::WaitResponse> response =
       Call(&v1::KvService::Stub::Wait, connection_->kv(), request, {endpoint(), timeout});
-  if (connection_->RenewAfter(response.status()) ||
-      (absl::IsUnimplemented(response.status()) &&
-       connection_->Leave(response.status(), Effect::kNone))) {
-    return Wait(request, timeout);
-  }
-  SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), kLacksConsistency));
+  if (connection_->RenewAfter(response.status())) return Wait(request, timeout);
   return response;
 }
 
 absl::StatusOr<v1::ExplainResponse> Client::Explain(absl::string_view key) {
   v1::ExplainRequest request;
   request.set_key(std::string(key));
-  absl::StatusOr<v1::ExplainResponse> response =
-      connection_->AskAdmin(&v1::AdminService::Stub::Explain, request);
-  SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), "cannot explain keys"));
-  return response;
+  return connection_->AskAdmin(&v1::AdminService::Stub::Explain, request);
 }
 
 absl::StatusOr<Client::PrefixRoot> Client::RootOfPrefix(absl::string_view prefix,
@@ -369,14 +331,13 @@ absl::StatusOr<Client::PrefixRoot> Client::RootOfPrefix(absl::string_view prefix
   v1::DigestsRequest request;
   request.add_ranges()->mutable_keys()->set_prefix(std::string(prefix));
   const auto response = connection_->Read(&v1::KvService::Stub::Digests, request, timeout);
-  SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), kLacksMirrors));
+  SLIP_RETURN_IF_ERROR(response.status());
   if (response->digests().empty()) return absl::InternalError("the answer has no digest");
   return PrefixRoot{response->digests(0), response->damaged()};
 }
 
 absl::StatusOr<v1::ListEdgesResponse> Client::ListEdges(const v1::ListEdgesRequest& request) {
-  const auto response = connection_->AskAdmin(&v1::AdminService::Stub::ListEdges, request);
-  return response.ok() ? response : IfEarlier(response.status(), endpoint(), kLacksMirrors);
+  return connection_->AskAdmin(&v1::AdminService::Stub::ListEdges, request);
 }
 
 absl::Status Client::ReportFolder(const v1::FolderReport& report) {
@@ -388,14 +349,23 @@ absl::Status Client::ReportFolder(const v1::FolderReport& report) {
 absl::StatusOr<v1::ListRolloutsResponse> Client::ListRollouts(const std::string& prefix) {
   v1::ListRolloutsRequest request;
   request.set_prefix(prefix);
-  const auto response = connection_->AskAdmin(&v1::AdminService::Stub::ListRollouts, request);
-  return response.ok() ? response : IfEarlier(response.status(), endpoint(), "knows no rollouts");
+  return connection_->AskAdmin(&v1::AdminService::Stub::ListRollouts, request);
 }
 
 absl::StatusOr<v1::StatusResponse> Client::Status() {
   auto status = connection_->AskAdmin(&v1::AdminService::Stub::Status, v1::StatusRequest());
+  if (IsOfOldNode(status)) {
+    const absl::Status refusal = TooOldError(endpoint());
+    return connection_->Leave(refusal, Effect::kNone) ? Status() : refusal;
+  }
   if (status.ok()) clock_offset_ = ClockOffsetOf(status);
   return status;
+}
+
+absl::Status Client::CheckVersion() {
+  const auto status = Call(&v1::AdminService::Stub::Status, connection_->admin(),
+                           v1::StatusRequest(), {endpoint(), connection_->call_timeout()});
+  return IsOfOldNode(status) ? TooOldError(endpoint()) : absl::OkStatus();
 }
 
 absl::StatusOr<v1::MembersResponse> Client::Members(absl::Duration timeout) {
@@ -404,11 +374,9 @@ absl::StatusOr<v1::MembersResponse> Client::Members(absl::Duration timeout) {
 
 absl::StatusOr<v1::ChangeMembersResponse> Client::ChangeMembers(
     const v1::ChangeMembersRequest& request, absl::Duration timeout) {
-  absl::StatusOr<v1::ChangeMembersResponse> response = connection_->Ask(
-      &Connection::admin, &v1::AdminService::Stub::ChangeMembers, request,
-      request.dry_run() ? Effect::kPlanOfMembers : Effect::kChangeOfMembers, timeout);
-  SLIP_RETURN_IF_ERROR(IfEarlier(response.status(), endpoint(), "cannot change the members"));
-  return response;
+  return connection_->Ask(&Connection::admin, &v1::AdminService::Stub::ChangeMembers, request,
+                          request.dry_run() ? Effect::kPlanOfMembers : Effect::kChangeOfMembers,
+                          timeout);
 }
 
 absl::StatusOr<v1::RootResponse> Client::Root(absl::Duration timeout,
@@ -423,16 +391,13 @@ absl::StatusOr<v1::ProveResponse> Client::Prove(absl::string_view key) {
 }
 
 absl::Status Client::Scan(const v1::ScanRequest& request, TakeItems take,
-                          Completeness& completeness, absl::Duration timeout) {
-  return connection_->ReadListing(&v1::KvService::Stub::AsyncScan, request,
-                                  std::max(timeout, connection_->call_timeout()), take,
-                                  completeness);
+                          Completeness& completeness) {
+  return connection_->ReadListing(&v1::KvService::Stub::AsyncScan, request, take, completeness);
 }
 
 absl::Status Client::List(const v1::ListRequest& request, TakeItems take,
                           Completeness& completeness) {
-  return connection_->ReadListing(&v1::KvService::Stub::AsyncList, request,
-                                  connection_->call_timeout(), take, completeness);
+  return connection_->ReadListing(&v1::KvService::Stub::AsyncList, request, take, completeness);
 }
 
 absl::StatusOr<v1::ScanResponse> Client::ScanPage(const v1::ScanRequest& request) {
@@ -450,20 +415,16 @@ absl::StatusOr<v1::ScanResponse> Client::ScanPage(const v1::ScanRequest& request
 absl::Status Client::Watch(const v1::WatchRequest& request,
                            absl::FunctionRef<bool(const v1::WatchResponse&)> take) {
   bool goes_on = true;
-  absl::string_view lack = "cannot watch keys";
   const absl::Status status = connection_->ReadStream(
       &v1::KvService::Stub::AsyncWatch, request, Effect::kNone,
       connection_->call_timeout() + kWatchSilence, [&](const v1::WatchResponse& response) {
-        if (request.expiry() && !response.expiry()) {
-          lack = "cannot tell of expiry";
-          return MarkAsOfCall(absl::UnimplementedError(lack));
-        }
+        if (request.expiry() && !response.expiry()) return TooOldError(endpoint());
         goes_on = take(response);
         return goes_on ? absl::OkStatus() : absl::CancelledError();
       });
   if (!goes_on) return absl::OkStatus();
   if (status.ok()) return MarkAsOfCall(absl::UnavailableError(endpoint() + " ended the watch"));
-  return IfEarlier(status, endpoint(), lack);
+  return status;
 }
 
 absl::Status Client::DeleteRange(const v1::KeyRange& range,
@@ -495,7 +456,7 @@ absl::Status Client::Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next
   Consistency& consistency = connection_->consistency();
   const auto next_with_consistency = [&](v1::PipelineRequest& group) {
     if (!next(group)) return false;
-    group = connection_->Adapt(consistency.Attach(std::move(group)));
+    group = consistency.Attach(std::move(group));
     return true;
   };
   bool is_given_up = false;  // By `take`, whose errors are no reason to ask another node.
@@ -510,7 +471,6 @@ absl::Status Client::Pipeline(absl::FunctionRef<bool(v1::PipelineRequest&)> next
   std::deque<v1::PipelineRequest> unanswered;
   absl::Status status;
   do {
-    for (v1::PipelineRequest& group : unanswered) group = connection_->Adapt(std::move(group));
     status = RunPipeline(connection_->kv(),
                          {endpoint(), connection_->Silence(connection_->call_timeout()),
                           connection_->write_effect()},
@@ -550,9 +510,7 @@ absl::Time Client::Now() {
 
 absl::Status Client::FailOver(const v1::FailOverRequest& request) {
   const CallOptions call{endpoint(), connection_->call_timeout()};
-  return IfEarlier(
-      Call(&v1::AdminService::Stub::FailOver, connection_->admin(), request, call).status(),
-      endpoint(), "knows no Redis groups");
+  return Call(&v1::AdminService::Stub::FailOver, connection_->admin(), request, call).status();
 }
 
 absl::Status Client::WithHowToSettle(const absl::Status& status) const {

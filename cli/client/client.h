@@ -47,10 +47,9 @@ struct TimeLimit {
 // Each new connection has the certificates of that moment. A call that is refused for an old one is
 // made again with the new one.
 //
-// Calls about keys carry the client's level and token. If these are binding, no node of an earlier
-// version is spoken to; one that cannot meet them now is left like one that leaves. The token of an
-// answer is saved before the caller sees the answer; that of a pipeline at its end. Errors of
-// writes: outcome.h. Not thread-safe.
+// Calls about keys carry the client's level and token. If these are binding, a node that cannot
+// meet them now is left like one that leaves. The token of an answer is saved before the caller
+// sees the answer; that of a pipeline at its end. Errors of writes: outcome.h. Not thread-safe.
 class Client {
  public:
   using Items = google::protobuf::RepeatedPtrField<v1::ScanResponse::Item>;
@@ -69,10 +68,6 @@ class Client {
     return Connect(session.nodes, session.timeout, std::move(consistency));
   }
   ~Client();
-
-  // Connects to the first endpoint that can be reached, as Connect did: for another call, when none
-  // of them has known one.
-  absl::Status StartOver();
 
   // Connects to the next endpoint that can be reached; after the last, to the first. If the present
   // one is a name of several nodes, its next turn begins with another of them.
@@ -118,8 +113,8 @@ class Client {
   // Waits for at most `timeout`, not the client's: without a whole index of keys, a node reads all
   // of them.
   absl::StatusOr<v1::CountResponse> Count(const v1::KeyRange& range, absl::Duration timeout);
-  // Waits for at most `timeout`, not the client's. Level and token are those of `request`. Only a
-  // node of an earlier version is left for the next.
+  // Waits for at most `timeout`, not the client's. Level and token are those of `request`. No
+  // other node is asked.
   absl::StatusOr<v1::WaitResponse> Wait(const v1::WaitRequest& request, absl::Duration timeout);
   struct PrefixRoot {
     v1::RangeDigest digest;
@@ -136,7 +131,10 @@ class Client {
 
   absl::Status FailOver(const v1::FailOverRequest& request);
 
+  // TooOldError for a node of a version before 0.6.0.
   absl::StatusOr<v1::StatusResponse> Status();
+  // Returns that error of the present node, and no other error.
+  absl::Status CheckVersion();
   absl::StatusOr<v1::ExplainResponse> Explain(absl::string_view key);
   // These two wait for at most `timeout`, and never longer than the client's.
   absl::StatusOr<v1::MembersResponse> Members(absl::Duration timeout = absl::InfiniteDuration());
@@ -152,11 +150,9 @@ class Client {
                                                         absl::Duration timeout);
 
   // These two hand the items of the listing to `take`. When the node leaves in the middle, the next
-  // one goes on behind the last item; UNAVAILABLE if that is of a version that cannot. Scan bears
-  // with a silence of `timeout`, if that is longer than the client's. It also goes on elsewhere
-  // when `completeness` asks for that, which then knows what the items lack.
-  absl::Status Scan(const v1::ScanRequest& request, TakeItems take, Completeness& completeness,
-                    absl::Duration timeout = absl::ZeroDuration());
+  // one goes on behind the last item. It also goes on elsewhere when `completeness` asks for that,
+  // which then knows what the items lack.
+  absl::Status Scan(const v1::ScanRequest& request, TakeItems take, Completeness& completeness);
   absl::Status List(const v1::ListRequest& request, TakeItems take, Completeness& completeness);
   // The same, but it ends as Completeness::Check does.
   absl::Status List(const v1::ListRequest& request, TakeItems take) {
@@ -169,8 +165,6 @@ class Client {
   absl::StatusOr<v1::ScanResponse> ScanPage(const v1::ScanRequest& request);
 
   // Hands the responses of one node to `take`, until the call fails or that returns false.
-  // UNIMPLEMENTED if the node cannot watch, or cannot tell of expiry although `request` asks for
-  // it.
   absl::Status Watch(const v1::WatchRequest& request,
                      absl::FunctionRef<bool(const v1::WatchResponse&)> take);
 

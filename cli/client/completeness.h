@@ -50,7 +50,7 @@ class Completeness {
 
   std::map<std::string, int> refused_;  // How bad the answer of each endpoint was.
   size_t pass_count_ = 0;               // Of endpoints that were left a second time.
-  // The endpoints that have failed at a damaged record. Version 0.5.0 does not say so again.
+  // The endpoints that have failed at a damaged record.
   std::map<std::string, v1::Incomplete> failures_;
   size_t failure_count_ = 0;
   bool wants_another_ = false;

@@ -73,7 +73,6 @@ TEST(CompletenessTest, ABetterEndpointThatHasGoneIsNotSoughtForEver) {
   EXPECT_TRUE(absl::IsDataLoss(completeness.Check()));
 }
 
-// A node of version 0.5.0 says nothing after that failure.
 TEST(CompletenessTest, TheFailureAtADamagedRecordCountsAsAMissingKey) {
   Completeness completeness;
   const absl::Status failure =

@@ -1,4 +1,4 @@
-// The expiry of a put, for calls and nodes that know only a time to live.
+// The expiry of a put, for calls that know only a time to live.
 #ifndef SLIPSTREAM_CLI_CLIENT_EXPIRY_H_
 #define SLIPSTREAM_CLI_CLIENT_EXPIRY_H_
 

@@ -1,8 +1,6 @@
 #include "cli/client/key_listing.h"
 
-#include <utility>
-
-#include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/status_macros.h"
 #include "cli/client/classify.h"
 
@@ -26,37 +24,15 @@ absl::Status PreferCurrentNode(Client& client, const Nodes& nodes) {
   return absl::OkStatus();
 }
 
-absl::Status ListKeys(const v1::ListRequest& request, Client& client, Completeness& completeness,
-                      std::ostream& error, Client::TakeItems take) {
-  const absl::Status status = client.List(request, take, completeness);
-  if (!absl::IsUnimplemented(status)) return status;
-  SLIP_RETURN_IF_ERROR(client.StartOver());
-  // Only once it has answered: what is no Slipstream node does not know this call either.
-  bool is_told = false;
-  return ScanKeys(request, client, completeness, [&](const Client::Items& items) {
-    if (!std::exchange(is_told, true)) {
-      error << "slipctl: " << client.endpoint()
-            << " is of an earlier version: it reads through all keys, and lists them in the order "
-               "of SHA-256(key)\n";
-    }
-    return take(items);
-  });
-}
-
 absl::Status ScanKeys(const v1::ListRequest& request, Client& client, Completeness& completeness,
-                      Client::TakeItems take, absl::Duration timeout) {
+                      Client::TakeItems take) {
   const v1::KeyRange& range = request.range();
-  if (!range.from().empty() || !range.to().empty() || request.reverse()) {
-    return absl::UnimplementedError(
-        absl::StrCat(client.endpoint(),
-                     " is of an earlier version, which has no --from, --to and --reverse: update "
-                     "it, or use --prefix alone"));
-  }
+  SLIP_CHECK(range.from().empty() && range.to().empty() && !request.reverse());
   v1::ScanRequest scan;
   scan.set_prefix(range.prefix());
   scan.set_page_size(request.limit());
   scan.set_keys_only(request.detail() != v1::LIST_DETAIL_VALUES);
-  return client.Scan(scan, take, completeness, timeout);
+  return client.Scan(scan, take, completeness);
 }
 
 absl::StatusOr<uint64_t> CountKeys(const v1::KeyRange& range, absl::Duration timeout,
@@ -68,18 +44,7 @@ absl::StatusOr<uint64_t> CountKeys(const v1::KeyRange& range, absl::Duration tim
                            : response.status();
     if (status.ok()) return response->count();
   } while (completeness.Retries(client.endpoint(), status, [&] { return client.MoveOn(); }));
-  if (!absl::IsUnimplemented(status)) return status;
-  SLIP_RETURN_IF_ERROR(client.StartOver());
-  v1::ListRequest request;
-  *request.mutable_range() = range;
-  request.set_detail(v1::LIST_DETAIL_KEYS);
-  uint64_t count = 0;
-  const auto add = [&](const Client::Items& items) {
-    count += static_cast<uint64_t>(items.size());
-    return absl::OkStatus();
-  };
-  SLIP_RETURN_IF_ERROR(ScanKeys(request, client, completeness, add, timeout));
-  return count;
+  return status;
 }
 
 }  // namespace slipstream::cli

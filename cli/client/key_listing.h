@@ -1,11 +1,8 @@
-// Keys of a range, in order or counted, from nodes of any version.
-//
-// Earlier ones know a scan in the order of SHA-256(key) alone, with a prefix as its one condition.
+// Keys of a range, listed or counted, and the node to ask for them.
 #ifndef SLIPSTREAM_CLI_CLIENT_KEY_LISTING_H_
 #define SLIPSTREAM_CLI_CLIENT_KEY_LISTING_H_
 
 #include <cstdint>
-#include <ostream>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -20,15 +17,10 @@ namespace slipstream::cli {
 // that a majority has. If none has, it comes back to the first. Errors as Client::MoveOn.
 absl::Status PreferCurrentNode(Client& client, const Nodes& nodes);
 
-// Hands what `request` asks for to `take`, in byte order. If all endpoints are of earlier versions,
-// that of SHA-256(key) has to do, which one line on `error` says.
-absl::Status ListKeys(const v1::ListRequest& request, Client& client, Completeness& completeness,
-                      std::ostream& error, Client::TakeItems take);
-
-// Does the same by Client::Scan, which every version knows, in the order of SHA-256(key).
-// UNIMPLEMENTED, in words, if `request` has bounds or is for the reverse.
+// As Client::List, but in the order of SHA-256(key). `request` has no bounds, and is not for the
+// reverse.
 absl::Status ScanKeys(const v1::ListRequest& request, Client& client, Completeness& completeness,
-                      Client::TakeItems take, absl::Duration timeout = absl::ZeroDuration());
+                      Client::TakeItems take);
 
 // Returns how many keys `range` has. Bears with a silence of `timeout`.
 absl::StatusOr<uint64_t> CountKeys(const v1::KeyRange& range, absl::Duration timeout,

@@ -8,6 +8,7 @@
 #include "cli/client/classify.h"
 #include "cli/client/stub_calls.h"
 #include "cli/report/connection_error.h"
+#include "cli/terminal/error_message.h"
 #include "node/sockets/stuck_connections.h"
 #include "node/threads/real_clock.h"
 
@@ -92,22 +93,12 @@ bool NodeCursor::Leave(const absl::Status& status, Effect effect) {
          (has_next() && IsForAnotherNode(status, effect) && ConnectNext().ok());
 }
 
-bool NodeCursor::NeedsTtl() {
-  if (endpoint_ != probed_endpoint_) {
-    probed_endpoint_ = endpoint_;
-    needs_ttl_ = absl::IsUnimplemented(
-        Call(&v1::KvService::Stub::Digests, kv(), v1::DigestsRequest(), {endpoint_, timeout_})
-            .status());
-  }
-  return needs_ttl_;
-}
-
 absl::Status NodeCursor::CheckConsistency(const Connector::Reached& node) const {
   if (!consistency_.is_binding()) return absl::OkStatus();
   const absl::StatusOr<v1::WaitResponse> waited =
       Call(&v1::KvService::Stub::Wait, *v1::KvService::NewStub(node.channel), v1::WaitRequest(),
            {node.endpoint, timeout_});
-  SLIP_RETURN_IF_ERROR(IfEarlier(waited.status(), node.endpoint, kLacksConsistency));
+  SLIP_RETURN_IF_ERROR(waited.status());
   if (waited->edge() && nodes_.on_level_at_edge && consistency_.level() > v1::LEVEL_ONE)
     nodes_.on_level_at_edge(node.endpoint);
   return absl::OkStatus();

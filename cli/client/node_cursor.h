@@ -15,9 +15,7 @@
 
 namespace slipstream::cli {
 
-inline constexpr absl::string_view kLacksConsistency = "knows no levels and tokens";
-
-// Not thread-safe. StartOver, MoveOn and Renew are those of Client.
+// Not thread-safe. MoveOn and Renew are those of Client.
 class NodeCursor {
  public:
   NodeCursor(Nodes nodes, Consistency consistency, std::unique_ptr<Connector> connector,
@@ -27,6 +25,7 @@ class NodeCursor {
         connector_(std::move(connector)),
         timeout_(timeout) {}
 
+  // Connects to the first endpoint that can be reached.
   absl::Status StartOver();
   absl::Status MoveOn();
   // Connects anew to the same endpoint. If that fails, the old connection stays.
@@ -37,8 +36,6 @@ class NodeCursor {
   // Returns whether a call that ended with `status` can be made again, and connects to the node
   // that may do it.
   bool Leave(const absl::Status& status, Effect effect);
-  // Returns whether the node lacks Digests, and so would ignore the moment at which a put expires.
-  bool NeedsTtl();
 
   const Nodes& nodes() const { return nodes_; }
   const std::string& endpoint() const { return endpoint_; }
@@ -51,7 +48,7 @@ class NodeCursor {
   v1::AdminService::Stub& admin() { return *admin_; }
 
  private:
-  // Connects to one of the next `count` endpoints that knows levels and tokens. After the last
+  // Connects to one of the next `count` endpoints that passes CheckConsistency. After the last
   // comes the first.
   absl::Status ConnectAmong(size_t count);
   absl::Status ConnectNext();
@@ -65,8 +62,6 @@ class NodeCursor {
   absl::Duration timeout_;
   size_t next_ = 0;  // Of those that were not tried yet.
   std::string endpoint_;
-  std::string probed_endpoint_;  // Of which `needs_ttl_` speaks.
-  bool needs_ttl_ = false;
   uint64_t generation_ = 0;  // The connector's when the connection was made.
   absl::Duration renew_at_ = -absl::InfiniteDuration();  // On the steady clock.
   std::unique_ptr<v1::KvService::Stub> kv_;

@@ -6,14 +6,10 @@
 
 #include <cstdint>
 #include <memory>
-#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 #include "cli/client/call_error.h"
-#include "cli/terminal/error_message.h"
 #include "node/rpc/grpc_deadline.h"
 #include "slipstream/v1/kv.grpc.pb.h"
 
@@ -30,14 +26,6 @@ absl::StatusOr<Response> Call(grpc::Status (Stub::*method)(grpc::ClientContext*,
   const grpc::Status status = (stub.*method)(&context, request, &response);
   if (status.ok()) return response;
   return ErrorOf(status, context, options);
-}
-
-// Says of a node that does not know a call what it cannot do.
-inline absl::Status IfEarlier(const absl::Status& status, const std::string& endpoint,
-                              absl::string_view lack) {
-  if (!absl::IsUnimplemented(status)) return status;
-  return WithMessage(
-      status, absl::StrCat(endpoint, " is of an earlier version, which ", lack, ": update it"));
 }
 
 // How many items a listing may still have; 0: no limit.

@@ -55,7 +55,7 @@ class NodeKeys {
   }
 
   // Waits until this node has all that `other` had at its last page. One that fails at that, as
-  // one of another cluster or an earlier version does, is not asked again.
+  // one of another cluster does, is not asked again.
   void CatchUpWith(const NodeKeys& other, absl::Duration patience) {
     v1::WaitRequest request;
     request.set_token(other.page_.token());

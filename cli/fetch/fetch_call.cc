@@ -194,13 +194,8 @@ absl::StatusOr<std::unique_ptr<FetchCall>> FetchCall::Begin(const FetchCallOptio
         absl::StrCat("cannot reach ", options.endpoint, ": ", channel.status().message()));
   }
   auto call = std::make_unique<GrpcFetchCall>(options, std::move(connector), *channel);
-  const absl::Status status = call->Start();
-  if (status.ok()) return call;
-  if (!absl::IsUnimplemented(status)) return status;
-  return WithMessage(status, absl::StrCat(options.endpoint,
-                                          " is of an earlier version, which cannot send a "
-                                          "snapshot: update it, or have it write one on its own "
-                                          "host with slipctl snapshot save"));
+  SLIP_RETURN_IF_ERROR(call->Start());
+  return call;
 }
 
 }  // namespace slipstream::cli

@@ -27,7 +27,7 @@ struct FetchCallOptions {
 // for. After an error the call is over, and destroying it cancels it.
 class FetchCall : public storage::SegmentSender {
  public:
-  // Returns when the plan has come, unchecked. UNIMPLEMENTED if the node is of an earlier version.
+  // Returns when the plan has come, unchecked.
   static absl::StatusOr<std::unique_ptr<FetchCall>> Begin(const FetchCallOptions& options);
 
   virtual const storage::SnapshotPlan& plan() const = 0;

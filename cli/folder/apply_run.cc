@@ -56,7 +56,6 @@ class ApplyRun {
     SLIP_ASSIGN_OR_RETURN(calls_, ApplyCalls::Connect(options_.prefix, &session_));
     if (options_.waits && calls_->is_limited())
       return UsageError("--wait asks for the edges, which a limited certificate may not do");
-    if (!local_.folder.links.empty()) WarnOfOldEdges(options_.prefix, session_);
     if (options_.is_dry_run || options_.consent == Consent::kAsked) {
       SLIP_RETURN_IF_ERROR(Persist([this] { return Plan(); }));
       if (options_.is_dry_run) {

@@ -13,7 +13,7 @@
 namespace slipstream::cli {
 namespace {
 
-// The second only where the first will not do, as version 0.5.0 refuses it.
+// The second only where the first will not do: for links or packed modes.
 constexpr uint64_t kFirstManifestFormat = 1;
 constexpr uint64_t kManifestFormat = 2;
 constexpr size_t kModeDigitCount = 3;

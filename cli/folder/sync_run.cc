@@ -42,11 +42,10 @@ constexpr absl::Duration kCommandPauseMin = absl::Seconds(1);
 constexpr absl::Duration kCommandPauseMax = absl::Seconds(30);
 constexpr absl::Duration kConnectPause = absl::Seconds(1);
 
-// Before version 0.6.0, lists and watches leave a damaged key out in silence, and only a manifest
-// tells that from a delete. So this is UNAVAILABLE while the node has one. 0.3.0 does not say.
+// Without a manifest, a damaged key that is left out looks like a delete. So this is UNAVAILABLE
+// while the node has one.
 absl::Status CheckUndamaged(const std::string& prefix, const Session& session, Client& client) {
   const absl::StatusOr<Client::PrefixRoot> root = client.RootOfPrefix(prefix, session.timeout);
-  if (absl::IsUnimplemented(root.status())) return absl::OkStatus();
   if (!root.ok() || !root->has_damage) return root.status();
   return absl::UnavailableError(absl::StrCat(
       client.endpoint(), " has a damaged key that may be of this prefix; slipctl status names it"));

@@ -121,8 +121,7 @@ absl::StatusOr<ExitCode> ShowRootOfPrefix(const std::string& prefix, Session& se
                                                            ? Client::PrefixRoot{both->edge()}
                                                            : client->RootOfPrefix(prefix, timeout));
   const v1::RangeDigest& own = root.digest;
-  const bool is_mirrored =
-      !absl::IsNotFound(both.status()) && !absl::IsUnimplemented(both.status());
+  const bool is_mirrored = !absl::IsNotFound(both.status());
   const bool agrees = both.ok() && both->hub().digest() == own.digest();
   std::string verdict =
       agrees ? DescribeAgreement(prefix, own) : Quote(prefix) + " differs from the hub";
@@ -194,11 +193,11 @@ absl::StatusOr<ExitCode> ResumeMirror(v1::ResumeMirrorRequest request, Consent c
   SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, StatusOfEdge(*client));
   SLIP_ASSIGN_OR_RETURN(const v1::MirrorStatus mirror, FindStopped(status, request.prefix()));
   if (request.keep_edge() && !mirror.uploads()) return UsageError("--keep-edge is for an upload");
+  if (request.prefer_edge() && !mirror.uploads())
+    return UsageError("--prefer edge is for an upload");
   if ((request.keep_edge() && !mirror.keeps()) || !mirror.uploads())
     SLIP_RETURN_IF_ERROR(ConfirmResume(mirror, consent, session));
   request.set_prefix(mirror.prefix());
-  if (request.prefer_edge() && !mirror.can_ask())
-    return UsageError("--prefer edge needs an upload of version 0.6.0; else give it at the hub");
   request.set_asks_first(consent == Consent::kAsked);
   SLIP_RETURN_IF_ERROR(ResumeAndAwait(request, status.clock_ms(), *client, session));
 

@@ -1,8 +1,8 @@
 #include "cli/mirror/edge_authorities.h"
 
 #include <algorithm>
-#include <map>
 #include <ostream>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,8 +21,7 @@ namespace {
 // By their labels.
 struct UnreadyEdges {
   std::vector<std::string> connected;
-  std::vector<std::string> unserved;  // They take no authority from the hub, and have no directory.
-  std::vector<std::string> unknown;   // They are away, or do not say.
+  std::vector<std::string> unknown;  // They are away.
 };
 
 bool IsReady(const v1::EdgeReport& report, const std::string& key_id, EdgeNeed need) {
@@ -32,42 +31,29 @@ bool IsReady(const v1::EdgeReport& report, const std::string& key_id, EdgeNeed n
              : report.issuer_key_id() == key_id;
 }
 
-UnreadyEdges FindUnready(const std::map<std::string, bool>& edges,
-                         const v1::ListEdgesResponse& fleet, const std::string& key_id,
-                         EdgeNeed need) {
+UnreadyEdges FindUnready(const std::set<std::string>& edges, const v1::ListEdgesResponse& fleet,
+                         const std::string& key_id, EdgeNeed need) {
   UnreadyEdges unready;
-  std::map<std::string, bool> unseen = edges;
+  std::set<std::string> unseen = edges;
   for (int index = 0; index < fleet.edges_size(); ++index) {
     const v1::EdgeStatus& edge = fleet.edges(index);
     unseen.erase(edge.name());
     if (!edges.contains(edge.name()) || IsReady(edge.report(), key_id, need)) continue;
-    const bool is_old = edge.report().authority_key_ids().empty();
-    (is_old && !edges.at(edge.name()) ? unready.unserved
-     : !is_old && edge.connected()    ? unready.connected
-                                      : unready.unknown)
-        .push_back(LabelOfEdge(fleet, index));
+    (edge.connected() ? unready.connected : unready.unknown).push_back(LabelOfEdge(fleet, index));
   }
-  for (const auto& [name, has_directory] : unseen) unready.unknown.push_back(name);
+  for (const std::string& name : unseen) unready.unknown.push_back(name);
   return unready;
 }
 
 }  // namespace
 
-absl::Status CheckEdges(const std::map<std::string, bool>& edges,
-                        const node::Certificate& authority, EdgeNeed need, const Session& session,
-                        std::ostream& notes) {
+absl::Status CheckEdges(const std::set<std::string>& edges, const node::Certificate& authority,
+                        EdgeNeed need, const Session& session, std::ostream& notes) {
   SLIP_ASSIGN_OR_RETURN(const auto hub, Client::Connect(session));
   SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, hub->ListEdges());
   const UnreadyEdges unready = FindUnready(edges, fleet, authority.key_id(), need);
   const absl::string_view lack =
       need == EdgeNeed::kTrust ? "the new authority" : "a certificate of the new authority";
-  if (!unready.unserved.empty()) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("no directory is named for ", ListEdgeLabels(unready.unserved),
-                     ", who would be locked out\nhint: before version 0.6.0, an edge takes no "
-                     "authority from its "
-                     "hub"));
-  }
   if (!unready.connected.empty()) {
     return absl::FailedPreconditionError(absl::StrCat(
         "these edges do not have ", lack, " yet: ", ListEdgeLabels(unready.connected),

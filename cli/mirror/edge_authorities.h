@@ -3,8 +3,8 @@
 #ifndef SLIPSTREAM_CLI_MIRROR_EDGE_AUTHORITIES_H_
 #define SLIPSTREAM_CLI_MIRROR_EDGE_AUTHORITIES_H_
 
-#include <map>
 #include <ostream>
+#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -16,12 +16,10 @@ namespace slipstream::cli {
 // What an edge must do with the new authority.
 enum class EdgeNeed { kTrust, kShowCertificate };
 
-// `edges` has the name of each edge with a certificate in force, and whether the operator has named
-// its directory. FAILED_PRECONDITION if a connected one is not ready, or if nothing can bring the
-// new authority to one. `notes` is told of those that are away or cannot say.
-absl::Status CheckEdges(const std::map<std::string, bool>& edges,
-                        const node::Certificate& authority, EdgeNeed need, const Session& session,
-                        std::ostream& notes);
+// `edges` has the name of each edge with a certificate in force. FAILED_PRECONDITION if a connected
+// one is not ready. `notes` is told of those that are away.
+absl::Status CheckEdges(const std::set<std::string>& edges, const node::Certificate& authority,
+                        EdgeNeed need, const Session& session, std::ostream& notes);
 
 }  // namespace slipstream::cli
 

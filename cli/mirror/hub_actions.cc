@@ -33,21 +33,6 @@ absl::Status CheckHasNoOtherOwner(const node::MirroredPrefix& wanted, const Offe
   return absl::OkStatus();
 }
 
-// The hub does not know their prefixes.
-absl::Status WarnOfOldEdges(Client& client, Session& session) {
-  SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, client.ListEdges());
-  std::vector<std::string> names;
-  for (const v1::EdgeStatus& edge : fleet.edges()) {
-    if (!edge.has_report()) names.push_back(edge.name());
-  }
-  if (!names.empty()) {
-    session.error << "slipctl: warning: with --keep, an edge of version 0.4.0 finds no anchor "
-                     "until it is upgraded: "
-                  << ListEdgeLabels(names) << "\n";
-  }
-  return absl::OkStatus();
-}
-
 void WarnOfSessions(const std::string& prefix, const Offers& offers, Client& client,
                     Session& session) {
   const auto is_offered = [&](SessionRecord record) {
@@ -135,7 +120,6 @@ absl::StatusOr<ExitCode> AddAnchors(const std::vector<node::MirroredPrefix>& pre
   SLIP_ASSIGN_OR_RETURN(Offers offers, ReadCurrentOffers(*client));
   for (const node::MirroredPrefix& each : prefixes)
     SLIP_RETURN_IF_ERROR(CheckHasNoOtherOwner(each, offers));
-  if (terms.keeps) SLIP_RETURN_IF_ERROR(WarnOfOldEdges(*client, session));
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> serial, ConnectAt(v1::LEVEL_SERIAL, session));
   Json added = Json::array();
   for (const node::MirroredPrefix& each : prefixes) {

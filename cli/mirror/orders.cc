@@ -61,7 +61,7 @@ struct Stop {
 };
 
 absl::StatusOr<std::vector<Stop>> FindStops(const ResumeWish& wish,
-                                            const v1::ListEdgesResponse& fleet, Session& session) {
+                                            const v1::ListEdgesResponse& fleet) {
   std::vector<Stop> stops;
   std::map<std::string, std::string> uploaders;  // Their labels, by prefixes.
   bool is_known = wish.edge.empty();
@@ -70,11 +70,6 @@ absl::StatusOr<std::vector<Stop>> FindStops(const ResumeWish& wish,
     const std::string label = LabelOfEdge(fleet, index);
     if (!wish.edge.empty() && wish.edge != edge.name() && wish.edge != label) continue;
     is_known = true;
-    if (!edge.has_report() && absl::StrContains(edge.problem(), " is stopped: ")) {
-      session.error
-          << "slipctl: warning: " << Escape(label)
-          << " or its hub node is of version 0.4.0; run slipctl mirror resume at that edge\n";
-    }
     for (const v1::MirrorStatus& mirror : edge.report().mirrors()) {
       const bool is_meant = wish.prefix.empty() || wish.prefix == mirror.prefix();
       if (!is_meant || mirror.phase() != v1::MIRROR_PHASE_STOPPED) continue;
@@ -147,7 +142,7 @@ absl::Status Order(const ResumeWish& wish, uint64_t now_ms, Stop& stop, Client& 
   };
   if (!stop.mirror.uploads()) return store();
   order.set_side(wish.side);
-  order.set_asks_first(!stop.has_consent && stop.mirror.can_ask());
+  order.set_asks_first(!stop.has_consent);
   return ChangeAnchor(order.prefix(), serial, [&](const node::Anchor& anchor) {
     node::Anchor next = anchor;
     next.generation = {anchor.generation.count + 1, absl::Uniform<uint64_t>(absl::BitGen()) | 1};
@@ -292,7 +287,7 @@ absl::StatusOr<ExitCode> ResumeEdges(const ResumeWish& wish, Session& session) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client, ConnectAt(v1::LEVEL_QUORUM, brief));
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> serial, ConnectAt(v1::LEVEL_SERIAL, brief));
   SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, client->ListEdges());
-  SLIP_ASSIGN_OR_RETURN(std::vector<Stop> stops, FindStops(wish, fleet, session));
+  SLIP_ASSIGN_OR_RETURN(std::vector<Stop> stops, FindStops(wish, fleet));
   if (const std::string said = DescribeConsequences(stops, wish.side, fleet); !said.empty())
     SLIP_RETURN_IF_ERROR(Confirm(Wrap(said), wish.consent, session));
   TellOfSlowEdges(stops, session);

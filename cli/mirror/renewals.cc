@@ -119,10 +119,9 @@ absl::StatusOr<ExitCode> PublishRenewals(const AuthorityDirectory& authority,
                     << "\n";
     }
   }
-  session.out
-      << (session.format == OutputFormat::kJson
-              ? Line({{"published", all}})
-              : "Each edge takes its own at its next check-in; one of version 0.4.0 cannot.\n");
+  session.out << (session.format == OutputFormat::kJson
+                      ? Line({{"published", all}})
+                      : "Each edge takes its own at its next check-in.\n");
   std::vector<std::string> missed;
   for (int index = 0; index < fleet.edges_size(); ++index) {
     const v1::EdgeStatus& edge = fleet.edges(index);

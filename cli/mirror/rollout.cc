@@ -35,10 +35,6 @@ class Rollout {
     if (hub.endpoint() != caught_up_) SLIP_RETURN_IF_ERROR(CatchUp(hub));
     SLIP_ASSIGN_OR_RETURN(const v1::ListEdgesResponse fleet, hub.ListEdges(request_));
     if (hub.endpoint() != caught_up_) return absl::UnavailableError("the hub's node has left");
-    if (fleet.clock_ms() == 0) {
-      return absl::UnimplementedError(absl::StrCat(
-          hub.endpoint(), " is of an earlier version, which checks no edge: update it"));
-    }
     if (since_ms_ == 0) since_ms_ = fleet.clock_ms();
     edges_ = {};
     for (int index = 0; index < fleet.edges_size(); ++index)
@@ -150,8 +146,7 @@ std::string RolloutText(const std::string& prefix, const RolloutEdges& edges) {
                                   FormatCount(edges.confirmed.size(), "edge", "edges"), "\n");
   if (!edges.away.empty()) text += Wrap("away: " + NameEdges(edges.away));
   if (!edges.ungranted.empty()) text += Wrap("without the grant: " + NameEdges(edges.ungranted));
-  if (!edges.unchecked.empty())
-    text += Wrap("unchecked, as of version 0.4.0: " + NameEdges(edges.unchecked));
+  if (!edges.unchecked.empty()) text += Wrap("unchecked: " + NameEdges(edges.unchecked));
   return text;
 }
 

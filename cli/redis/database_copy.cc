@@ -108,10 +108,8 @@ absl::StatusOr<std::optional<RedisReader::Key>> DatabaseCopy::NextToStore(RedisR
     key->name.insert(0, prefix_);
     const Type type = node::redis::TypeOf(key->value);
     if (!port_.writes_lists && (type == Type::kList || type == Type::kSortedSet)) {
-      key->why_left_out =
-          absl::StrCat("of the type ", NameOf(type),
-                       port_.is_told ? ", which a member is too old to read"
-                                     : ", which the node does not say that it serves");
+      key->why_left_out = absl::StrCat("of the type ", NameOf(type),
+                                       ", which the node does not say that it serves");
     }
     if (key->why_left_out.empty()) return key;
     SLIP_RETURN_IF_ERROR(LeaveOut(Sent(*key), key->why_left_out));

@@ -13,7 +13,7 @@ namespace slipstream::cli {
 struct PortRules {
   // If they are not told, these have the default databases, in which any key may be a session.
   node::redis::KeyRules rules;
-  bool is_told = false;  // Not by version 0.4.0, without a port, or to a limited client.
+  bool is_told = false;  // Not without a port, or to a limited client.
   bool writes_lists = false;
 };
 

@@ -355,7 +355,7 @@ void AddCertificates(const v1::StatusResponse& status, Json& json) {
   json["tls_directory_problem"] = status.tls_directory_problem();
 }
 
-// What an earlier version does not tell is null.
+// What the node does not tell is null.
 void AddCluster(const v1::StatusResponse& status, Json& json) {
   json["conditions"] = ConditionsJson(status.conditions());
   json["newcomer_count"] = status.newcomer_count();

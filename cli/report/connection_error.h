@@ -16,7 +16,7 @@ struct FailedEndpoint {
   std::string cause;
 };
 
-// As node::CauseOf, fit for a terminal. Nodes of earlier versions pass gRPC's text on as it is.
+// As node::CauseOf, fit for a terminal.
 std::string ExplainConnectionFailure(absl::string_view grpc_message);
 // Returns whether one of the known causes is in it.
 bool HasKnownCause(absl::string_view grpc_message);

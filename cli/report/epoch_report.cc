@@ -36,8 +36,6 @@ std::string PhaseName(v1::MemberPhase phase) {
       return "recovering";
     case v1::MEMBER_PHASE_STALE:
       return "stale";
-    case v1::MEMBER_PHASE_OLD:
-      return "old";
     default:
       return "";
   }
@@ -58,8 +56,6 @@ absl::string_view DescribePhase(v1::MemberPhase phase) {
     case v1::MEMBER_PHASE_STALE:
       return "is stale: it may hold keys whose deletes the others have forgotten, and makes a full "
              "repair";
-    case v1::MEMBER_PHASE_OLD:
-      return "runs a version without epochs";
     default:
       return "";
   }

@@ -5,7 +5,6 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
@@ -35,8 +34,7 @@ std::string DescribeCopy(const v1::EdgeStatus& edge) {
 }
 
 std::string DescribeVersion(const v1::EdgeStatus& edge) {
-  if (edge.has_report()) return Escape(edge.report().program_version());
-  return edge.state() == v1::EDGE_STATE_UNSPECIFIED ? "unknown" : "0.4.0";
+  return edge.has_report() ? Escape(edge.report().program_version()) : "unknown";
 }
 
 // Adds one sentence that names the edges to which `applies` does, if there are any.
@@ -60,12 +58,9 @@ void AddEdgeProblems(const v1::ListEdgesResponse& fleet, std::vector<std::string
     const std::string label = Escape(LabelOfEdge(fleet, index));
     std::string& task =
         tasks.emplace_back(absl::StrCat("At the edge ", label, ", ", Escape(edge.problem()), "."));
-    if (!edge.has_report() && absl::StrContains(edge.problem(), "no anchor"))
-      task += " If the prefix is allowed with --keep, update the edge: 0.4.0 cannot read that.";
     if (edge.state() != v1::EDGE_STATE_STOPPED) continue;
-    absl::StrAppend(&task, " If that machine is the right one, run",
-                    edge.has_report() ? ": slipctl mirror resume --edge " + label
-                                      : " slipctl mirror resume there: it takes no orders.");
+    absl::StrAppend(&task, " If that machine is the right one, run: slipctl mirror resume --edge ",
+                    label);
   }
   if (count <= kNamedEdgesMax) return;
   tasks.push_back(
@@ -99,14 +94,9 @@ void AddEdgeCertificates(const v1::ListEdgesResponse& fleet, std::vector<std::st
   };
   const std::string soon = absl::StrCat("The certificate ends within ",
                                         DescribeDuration(gossip::kRenewalNotice), " at ");
-  AddSome(
-      fleet, [&](const auto& edge) { return ends_soon(edge) && edge.has_report(); }, soon,
-      ". An edge that connects before then takes a new one from: slipctl cert renew --publish",
-      tasks);
-  AddSome(
-      fleet, [&](const auto& edge) { return ends_soon(edge) && !edge.has_report(); }, soon,
-      ". Version 0.4.0 takes none from the hub: update it, or copy a new certificate there.",
-      tasks);
+  AddSome(fleet, ends_soon, soon,
+          ". An edge that connects before then takes a new one from: slipctl cert renew --publish",
+          tasks);
   AddSome(
       fleet, [&](const auto& edge) { return ends_by(edge, now_ms); },
       "The certificate has ended at ",

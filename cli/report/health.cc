@@ -16,7 +16,6 @@
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "cli/report/connection_error.h"
-#include "cli/report/earlier_conditions.h"
 #include "cli/report/epoch_report.h"
 #include "cli/report/fleet_report.h"
 #include "cli/report/mirror_report.h"
@@ -176,9 +175,7 @@ void AddPhase(const v1::Member& member, Health& health) {
   const absl::string_view phase = DescribePhase(member.phase());
   if (phase.empty()) return;
   const std::string fact = absl::StrCat(NameOf(member), " ", phase, ". ");
-  if (member.phase() == v1::MEMBER_PHASE_OLD) {
-    health.tasks.push_back(absl::StrCat(fact, "Update it."));
-  } else if (member.role() == v1::MEMBER_ROLE_VOTER) {
+  if (member.role() == v1::MEMBER_ROLE_VOTER) {
     health.tasks.push_back(
         absl::StrCat(fact, "Stop no other voter before slipctl member list shows it as ready."));
   } else {
@@ -347,7 +344,6 @@ void AddConnections(const v1::StatusResponse& status, std::vector<std::string>& 
 
 // The node has put those of its peers among the sentences of the epoch, and some of its own.
 void AddConditions(const NodeAnswers& answers, Health& health) {
-  if (!answers.status.has_conditions()) return AddEarlierConditions(answers, health);
   for (const v1::Condition& condition : answers.status.conditions().items()) {
     if (!condition.member().empty() || condition.urgency() == v1::URGENCY_UNSPECIFIED) continue;
     std::string text = Escape(condition.text());
@@ -408,13 +404,13 @@ Health Examine(NodeAnswers answers) {
   if (answers.fleet.ok()) {
     ExamineFleet(*answers.fleet, health);
     AddReplaced(answers.replaced_counts, health.tasks);
-  } else if (health.tasks.empty() && !absl::IsUnimplemented(answers.fleet.status())) {
+  } else if (health.tasks.empty()) {
     health.tasks.push_back(absl::StrCat("Whether an edge needs attention could not be found out: ",
                                         answers.fleet.status().message(), "."));
   }
   if (answers.rollouts.ok()) {
     ExamineRollouts(*answers.rollouts, health);
-  } else if (health.tasks.empty() && !absl::IsUnimplemented(answers.rollouts.status())) {
+  } else if (health.tasks.empty()) {
     health.tasks.push_back(absl::StrCat("Whether hosts run their folders could not be found out: ",
                                         answers.rollouts.status().message(), "."));
   }

@@ -6,6 +6,7 @@
 #include "absl/strings/string_view.h"
 #include "cli/report/mirror_report.h"
 #include "gmock/gmock.h"
+#include "gossip/marks/troubles.h"
 #include "gtest/gtest.h"
 #include "slipstream/v1/admin.pb.h"
 
@@ -63,18 +64,14 @@ TEST(HealthTest, DoesNotSayThatAllIsWellWithoutTheListOfEdges) {
   NodeAnswers answers = Cluster(3);
   answers.fleet = absl::DeadlineExceededError("no answer");
   EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("could not be found out: no answer")));
-  answers.fleet = absl::UnimplementedError("it knows no mirrors");
-  EXPECT_THAT(Examine(answers).tasks, IsEmpty());
 }
 
-TEST(HealthTest, AdvisesAnUpdateOfAnEdgeThatKnowsNoRenewalAndNoHistory) {
+TEST(HealthTest, NamesAnEdgeWhoseCertificateEnds) {
   NodeAnswers answers = Cluster(3);
   v1::EdgeStatus& edge = *answers.fleet->add_edges();
   edge.set_connected(true);
-  edge.set_problem("the upload of \"a/\": the hub has no anchor for it");
   edge.set_certificate_expires_at_ms(1000);
-  EXPECT_THAT(Examine(answers).tasks,
-              ElementsAre(HasSubstr("--keep, update"), HasSubstr("0.4.0 takes none from the hub")));
+  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("slipctl cert renew --publish")));
 }
 
 TEST(HealthTest, NamesAnEdgeWhoseOwnNodesCertificateEnds) {
@@ -197,13 +194,11 @@ TEST(HealthTest, AMemberWhoseTreeSettlesIsUp) {
   NodeAnswers says_so = Cluster(3);
   Silence(1, "", says_so);
   says_so.roots.mutable_nodes(1)->set_settling(true);
-  NodeAnswers earlier_version = Cluster(3);
-  Silence(1, "its Merkle tree is settling after many writes; ask again soon", earlier_version);
   NodeAnswers late = Cluster(3);
   Silence(1, "DEADLINE_EXCEEDED: Deadline Exceeded", late);
   EXPECT_THAT(Examine(late).summary, HasSubstr("2 of 3 members are up"));
   late.members.mutable_members(1)->clear_root();
-  for (const NodeAnswers& answers : {says_so, earlier_version, late}) {
+  for (const NodeAnswers& answers : {says_so, late}) {
     const Health health = Examine(answers);
     EXPECT_EQ(health.summary,
               "all 3 members are up; whether they agree shows when n2 has worked out its root");
@@ -235,19 +230,12 @@ TEST(HealthTest, SaysWhereDamagedKeysComeFrom) {
   EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("restore a snapshot")));
 }
 
-TEST(HealthTest, WarnsOfAFullDiskInProportion) {
-  NodeAnswers answers = Cluster(1);
-  answers.status.set_disk_free_bytes(kGibibyte);
-  EXPECT_THAT(Examine(answers).tasks, IsEmpty());
-  answers.status.set_disk_free_bytes(kGibibyte - 1);
-  EXPECT_THAT(Examine(answers).tasks,
-              ElementsAre(HasSubstr("nearly full: 1 GiB of 100 GiB are free")));
+TEST(HealthTest, ADiskIsNearlyFullInProportion) {
+  EXPECT_FALSE(gossip::IsNearlyFull(kGibibyte, 100 * kGibibyte));
+  EXPECT_TRUE(gossip::IsNearlyFull(kGibibyte - 1, 100 * kGibibyte));
   // A small disk is not full because it is small.
-  answers.status.set_disk_bytes(100);
-  answers.status.set_disk_free_bytes(10);
-  EXPECT_THAT(Examine(answers).tasks, IsEmpty());
-  answers.status.set_disk_free_bytes(9);
-  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("nearly full")));
+  EXPECT_FALSE(gossip::IsNearlyFull(10, 100));
+  EXPECT_TRUE(gossip::IsNearlyFull(9, 100));
 }
 
 TEST(HealthTest, SaysThatNoClientGetsInAnyMore) {
@@ -258,43 +246,6 @@ TEST(HealthTest, SaysThatNoClientGetsInAnyMore) {
   answers.status.set_connection_room_count(0);
   EXPECT_THAT(Examine(answers).tasks,
               ElementsAre(HasSubstr("has 1,000 connections and takes no more")));
-}
-
-TEST(HealthTest, WarnsOfWritesFromTheFuture) {
-  NodeAnswers answers = Cluster(2);
-  constexpr uint64_t kNowMs = 1'700'000'000'000;
-  answers.status.set_clock_ms(kNowMs);
-  answers.status.set_hlc((kNowMs + 60'000) << 16);
-  EXPECT_THAT(Examine(answers).tasks, IsEmpty());
-  answers.status.set_hlc((kNowMs + 8 * 3'600'000) << 16);
-  EXPECT_THAT(Examine(answers).tasks,
-              ElementsAre(HasSubstr("writes are dated 8 h ahead of its clock")));
-  answers.members.mutable_members()->RemoveLast();
-  answers.roots.mutable_nodes()->RemoveLast();
-  EXPECT_THAT(Examine(answers).tasks, IsEmpty());
-  EXPECT_THAT(Examine(answers).remarks, ElementsAre(HasSubstr("Alone it works as ever")));
-}
-
-TEST(HealthTest, WarnsOfTheEndOfTheCertificate) {
-  constexpr uint64_t kNowMs = 1'700'000'000'000;
-  constexpr uint64_t kDayMs = 24 * 3'600'000;
-  NodeAnswers answers = Cluster(1);
-  answers.status.set_clock_ms(kNowMs);
-  answers.status.set_certificate_expires_at_ms(kNowMs + 31 * kDayMs);
-  EXPECT_THAT(Examine(answers).tasks, IsEmpty());
-  answers.status.set_certificate_expires_at_ms(kNowMs + 2 * kDayMs);
-  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("certificate ends in 2 days")));
-  answers.status.set_certificate_expires_at_ms(kNowMs - 1);
-  EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("certificate has ended")));
-}
-
-TEST(HealthTest, SaysWhatIsWrongWithTheCertificates) {
-  NodeAnswers answers = Cluster(1);
-  answers.status.set_tls_directory_problem("the files are refused");
-  answers.status.set_certificate_problem("its certificate 4f was revoked");
-  EXPECT_THAT(Examine(answers).tasks,
-              ElementsAre(HasSubstr("--tls-dir: the files are refused"),
-                          HasSubstr("locked out: its certificate 4f was revoked")));
 }
 
 TEST(HealthTest, MentionsRecordsHeldBackOnlyWhileTheyAreMissed) {
@@ -354,12 +305,10 @@ TEST(HealthTest, OnlyRemarksOnANonVoterThatIsAway) {
 TEST(HealthTest, TellsWhoIsNotReady) {
   NodeAnswers answers = ClusterWithEpoch(4);
   answers.members.mutable_members(1)->set_phase(v1::MEMBER_PHASE_STALE);
-  answers.members.mutable_members(2)->set_phase(v1::MEMBER_PHASE_OLD);
   answers.members.mutable_members(3)->set_phase(v1::MEMBER_PHASE_TRANSFERRING);
   answers.members.mutable_members(3)->set_role(v1::MEMBER_ROLE_JOINING);
   const Health health = Examine(answers);
-  EXPECT_THAT(health.tasks, ElementsAre(HasSubstr("n2 is stale"),
-                                        "n3 runs a version without epochs. Update it."));
+  EXPECT_THAT(health.tasks, ElementsAre(HasSubstr("n2 is stale")));
   EXPECT_THAT(health.remarks, ElementsAre(HasSubstr("n4 is copying")));
 }
 

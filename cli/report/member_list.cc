@@ -45,7 +45,6 @@ std::string DescribeNewcomers(const v1::MembersResponse& members) {
 }
 
 std::string EpochLine(const v1::MembersResponse& members) {
-  if (!members.has_epoch()) return "no epoch: the node that answers is of an earlier version";
   const v1::EpochStatus& epoch = members.epoch();
   if (epoch.number() == 0) return "no epoch yet: the members are those of --peers";
   if (epoch.role() == v1::MEMBER_ROLE_OUTSIDE) {

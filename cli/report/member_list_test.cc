@@ -103,8 +103,6 @@ TEST(MemberListTest, NamesTheLeaderIfThereIsOne) {
 
 TEST(MemberListTest, SaysWhyThereAreNoRoles) {
   v1::MembersResponse members = SomeMembers();
-  EXPECT_THAT(RolesTable(members), EndsWith("is of an earlier version\n"));
-  members.mutable_epoch();
   EXPECT_THAT(RolesTable(members), HasSubstr("no epoch yet"));
   members.mutable_epoch()->set_number(3);
   members.mutable_epoch()->set_role(v1::MEMBER_ROLE_OUTSIDE);

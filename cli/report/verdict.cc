@@ -99,10 +99,7 @@ std::string NameOf(const NodeRoot& node) {
   return Escape(node.name().empty() ? node.endpoint() : node.name());
 }
 
-bool IsSettling(const NodeRoot& node) {
-  // Earlier versions say it in words alone.
-  return node.settling() || absl::StartsWith(node.error(), "its Merkle tree is settling");
-}
+bool IsSettling(const NodeRoot& node) { return node.settling(); }
 
 Verdict Judge(const v1::RootResponse& roots, const v1::RootResponse& before) {
   // The marks have told, also of members that are too busy to work out a root.

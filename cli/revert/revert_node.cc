@@ -90,11 +90,7 @@ absl::StatusOr<RevertNode> RevertNode::Find(const Session& session,
   const absl::Status status = AskNodesForBackup(*any, session, node::IfBehind::kRefuse, ask);
   if (status.ok()) return *std::move(found);
   if (base::ReasonOf(status) == node::kReasonNodeBehind) return AllRefuse(refusals);
-  if (!absl::IsUnimplemented(status)) return status;
-  return absl::UnimplementedError(
-      absl::StrCat(any->endpoint(),
-                   " is of an earlier version, which cannot be reverted: update it, or put keys "
-                   "back with `slipctl export --snapshot` and `slipctl import`"));
+  return status;
 }
 
 absl::StatusOr<bool> RevertNode::CatchUp(const Session& session) {

@@ -24,7 +24,6 @@ namespace slipstream::cli {
 class RevertNode {
  public:
   // Takes the first endpoint that is not behind, and can serve at the level of `consistency`.
-  // UNIMPLEMENTED if that is of version 0.1.0.
   static absl::StatusOr<RevertNode> Find(const Session& session, const Consistency& consistency);
 
   // Has the node fetch all that the other members have now, as far as slipctl can ask them. Returns

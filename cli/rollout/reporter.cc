@@ -102,9 +102,9 @@ void Reporter::SendLast(Client& client) {
   Tell(client.ReportFolder(report));
 }
 
-// The watch tells of a node that is away, and one of version 0.5.0 takes no reports.
+// The watch tells of a node that is away.
 void Reporter::Tell(const absl::Status& status) {
-  if (IsTransient(status) || absl::IsUnimplemented(status)) return;
+  if (IsTransient(status)) return;
   if (std::exchange(told_, status.code()) != status.code() && !status.ok())
     say_("warning: the node keeps no report of this folder: " + DescribeError(status));
 }

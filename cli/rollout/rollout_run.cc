@@ -3,16 +3,13 @@
 #include <algorithm>
 #include <memory>
 #include <utility>
-#include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/manifest_key.h"
 #include "base/status_macros.h"
 #include "cli/client/client.h"
 #include "cli/mirror/offers.h"
-#include "cli/report/fleet_report.h"
 #include "cli/report/rollout_report.h"
 #include "cli/terminal/text.h"
 #include "node/threads/real_clock.h"
@@ -36,11 +33,6 @@ absl::StatusOr<v1::Rollout> ReadRollout(const std::string& prefix, Client& clien
   return std::move(*listed.mutable_rollouts(0));
 }
 
-v1::Rollout GlanceAtRollout(const std::string& prefix, const Session& session) {
-  const absl::StatusOr<std::unique_ptr<Client>> client = ConnectForHosts(session);
-  return client.ok() ? ReadRollout(prefix, **client).value_or(v1::Rollout()) : v1::Rollout();
-}
-
 }  // namespace
 
 absl::Status JudgeRollout(const v1::Rollout& rollout, const RolloutGoal& goal, bool is_patient) {
@@ -58,7 +50,7 @@ absl::Status JudgeRollout(const v1::Rollout& rollout, const RolloutGoal& goal, b
       NameHosts(rollout, {v1::HOST_STATE_SILENT, v1::HOST_STATE_UNREPORTED});
   if (NameHosts(rollout, {v1::HOST_STATE_RUNS}).empty()) {
     return {code, absl::StrCat("no connected host reports that it syncs ", Quote(goal.prefix),
-                               "; is that their prefix, and has each node version 0.6.0?")};
+                               "; is that their prefix?")};
   }
   // Even if they are allowed: such a host may be connected, and about to report.
   if (missing.empty() || (goal.allows_missing && !is_patient)) return absl::OkStatus();
@@ -89,23 +81,13 @@ absl::Status AwaitRolloutAtHosts(const RolloutGoal& goal, const Session& session
 }
 
 void WarnOfRefusals(const std::string& prefix, const Session& session) {
-  const std::string names = NameHosts(GlanceAtRollout(prefix, session), {v1::HOST_STATE_REFUSES});
+  const absl::StatusOr<std::unique_ptr<Client>> client = ConnectForHosts(session);
+  if (!client.ok()) return;
+  const std::string names =
+      NameHosts(ReadRollout(prefix, **client).value_or(v1::Rollout()), {v1::HOST_STATE_REFUSES});
   if (names.empty()) return;
   session.error << "slipctl: warning: the version is refused at " << names
                 << "; slipctl rollout says more\n";
-}
-
-void WarnOfOldEdges(const std::string& prefix, const Session& session) {
-  const v1::Rollout rollout = GlanceAtRollout(prefix, session);
-  std::vector<std::string> names;
-  for (const v1::FolderHost& host : rollout.hosts()) {
-    if (absl::StartsWith(host.program_version(), "0.4.") ||
-        absl::StartsWith(host.program_version(), "0.5."))
-      names.push_back(host.name());
-  }
-  if (names.empty()) return;
-  session.error << "slipctl: warning: a sync before 0.6.0 refuses a folder with links, so update "
-                << ListEdgeLabels(names) << "\n";
 }
 
 }  // namespace slipstream::cli

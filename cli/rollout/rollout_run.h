@@ -28,9 +28,8 @@ absl::Status JudgeRollout(const v1::Rollout& rollout, const RolloutGoal& goal, b
 absl::Status AwaitRolloutAtHosts(const RolloutGoal& goal, const Session& session,
                                  v1::Rollout& seen);
 
-// These two look once, and write to standard error. A node that cannot tell has nothing to warn of.
+// Looks once, and writes to standard error. A node that cannot tell has nothing to warn of.
 void WarnOfRefusals(const std::string& prefix, const Session& session);
-void WarnOfOldEdges(const std::string& prefix, const Session& session);
 
 }  // namespace slipstream::cli
 

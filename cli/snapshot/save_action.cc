@@ -16,7 +16,6 @@
 namespace slipstream::cli {
 namespace {
 
-// Version 0.2.0 names neither its node nor its host, so `endpoint` is always shown.
 void ShowSaved(const v1::SaveSnapshotResponse& saved, const std::string& endpoint,
                Session& session) {
   const std::string root = absl::BytesToHexString(saved.root());

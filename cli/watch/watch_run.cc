@@ -96,7 +96,6 @@ absl::Status WatchRun::Run() {
       is_token_too_old_ = true;
       continue;
     }
-    // The next watch tells of the missing key, but not at a node of version 0.5.0.
     if (base::ReasonOf(failure) == base::kReasonRecordDamaged) {
       Say(absl::StrCat("warning: keys are missing; ", client_->endpoint(),
                        " says: ", failure.message()));

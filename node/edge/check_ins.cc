@@ -9,9 +9,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "base/program_version.h"
 #include "node/edge/hub_certificate.h"
+#include "node/edge/hub_connection.h"
 #include "node/edge/mirror_status.h"
 #include "node/edge/rollouts.h"
 #include "node/threads/real_clock.h"
@@ -45,12 +47,14 @@ CheckIns::CheckIns(const EdgeOptions* options, Parts parts)
 
 void CheckIns::Look(const std::shared_ptr<HubConnection>& connection,
                     const std::vector<MirrorReport>& mirrors) {
-  if (connection == nullptr) return call_.reset();
+  if (connection == nullptr) {
+    refusal_ = absl::OkStatus();
+    return call_.reset();
+  }
   const absl::Duration now = SteadyNow();
   if (connection_.lock() != connection) {
     connection_ = connection;
     due_at_ = now;
-    is_hub_old_ = false;
   }
   v1::CheckInRequest request = Describe(mirrors);
   restless_roots_.Drop(*request.mutable_report(), now);
@@ -61,21 +65,20 @@ void CheckIns::Look(const std::shared_ptr<HubConnection>& connection,
     return each.phase == MirrorPhase::kStopped;
   });
   const bool hurries = (std::exchange(was_busy_, is_busy) && is_busy) || awaits_order;
-  const bool is_hurried = hurries && !is_hub_old_ && now - told_at_ >= HurriedInterval(interval);
+  const bool is_hurried = hurries && now - told_at_ >= HurriedInterval(interval);
   if (now < due_at_ && !is_hurried && !HasNews(request)) return;
 
   request.mutable_report()->set_interval_ms(absl::ToInt64Milliseconds(interval));
   told_ = request;
   told_at_ = now;
   due_at_ = now + interval;
-  if (is_hub_old_) request.clear_report();
   call_ = std::make_unique<HubSide>(connection);
   call_->CheckIn(std::move(request), callbacks_.OnOutcome(std::bind_front(&CheckIns::Take, this)));
 }
 
 void CheckIns::Leave(const std::vector<MirrorReport>& mirrors, std::function<void()> done) {
   const std::shared_ptr<HubConnection> connection = connection_.lock();
-  if (call_ == nullptr || !connection->has_answered() || is_hub_old_) return done();
+  if (call_ == nullptr || !connection->has_answered()) return done();
   v1::CheckInRequest request = Describe(mirrors);
   request.set_leaves(true);
   call_ = std::make_unique<HubSide>(connection);
@@ -102,7 +105,6 @@ v1::CheckInRequest CheckIns::Describe(const std::vector<MirrorReport>& mirrors) 
 
 absl::Duration CheckIns::IntervalFor(const std::vector<MirrorReport>& mirrors) const {
   const absl::Duration heartbeat = options_.heartbeat.value_or(kCheckInInterval);
-  if (is_hub_old_) return std::min(heartbeat, kCheckInInterval);  // It waits no longer.
   // While the hub refuses all mirrors, the edge has no more to say than they have.
   absl::Duration least_pause = absl::InfiniteDuration();
   for (const MirrorReport& each : mirrors) {
@@ -114,7 +116,6 @@ absl::Duration CheckIns::IntervalFor(const std::vector<MirrorReport>& mirrors) c
 
 bool CheckIns::HasNews(const v1::CheckInRequest& request) const {
   if (request.agrees() != told_.agrees() || request.problem() != told_.problem()) return true;
-  if (is_hub_old_) return false;
   const absl::Duration passed = absl::Milliseconds(
       static_cast<int64_t>(request.report().clock_ms() - told_.report().clock_ms()));
   if (absl::AbsDuration(passed - (SteadyNow() - told_at_)) > kClockLeapMin) return true;
@@ -129,12 +130,10 @@ bool CheckIns::HasNews(const v1::CheckInRequest& request) const {
 
 void CheckIns::Take(const absl::StatusOr<v1::CheckInResponse>& response) {
   if (absl::IsCancelled(response.status())) return;  // A newer one has taken its place.
-  const bool is_too_long = absl::IsInvalidArgument(response.status());
-  if (!is_hub_old_ && (is_too_long || (response.ok() && !response->knows_reports()))) {
-    is_hub_old_ = true;
-    due_at_ = told_at_ + (is_too_long ? absl::ZeroDuration() : kCheckInInterval);
-  }
-  // The mirrors meet the cause of a failure too, and report it.
+  // The mirrors meet the cause of any other failure too, and report it.
+  refusal_ = absl::IsInvalidArgument(response.status()) ? response.status() : absl::OkStatus();
+  if (response.ok() && !response->knows_reports())
+    refusal_ = absl::UnimplementedError(absl::StrCat("the hub: ", kHubIsTooOld));
   if (!response.ok()) return;
   for (const v1::MirrorOrder& order : response->orders()) parts_.obey(order);
   if (options_.certificate == nullptr) return;

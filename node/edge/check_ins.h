@@ -42,6 +42,8 @@ class CheckIns {
   // Tells the hub that the edge stops. `done` runs once, on any thread. No Look may follow.
   void Leave(const std::vector<MirrorReport>& mirrors, std::function<void()> done);
 
+  // Why the hub has not read the last report, if the mirrors cannot notice that.
+  const absl::Status& refusal() const { return refusal_; }
   // Why the last certificate from the hub was not taken, or is not stored.
   const absl::Status& renewal_error() const { return renewal_error_; }
 
@@ -60,8 +62,8 @@ class CheckIns {
   absl::Duration told_at_;  // By the steady clock.
   absl::Duration due_at_;
   RestlessRoots restless_roots_;
-  bool was_busy_ = false;    // At the last look.
-  bool is_hub_old_ = false;  // The node of `connection_` is of version 0.4.0.
+  bool was_busy_ = false;  // At the last look.
+  absl::Status refusal_;
   absl::Status renewal_error_;
   std::shared_ptr<const Credentials> credentials_;  // At the last look,
   v1::EdgeReport of_credentials_;                   // and what a report says of them.

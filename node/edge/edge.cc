@@ -136,7 +136,14 @@ void Edge::Stop() {
 }
 
 std::vector<MirrorReport> Edge::Reports() const {
-  return parts_.loop->RunNow([this] { return GatherReports(); });
+  return parts_.loop->RunNow([this] {
+    std::vector<MirrorReport> reports = GatherReports();
+    for (MirrorReport& each : reports) {
+      if (each.phase != MirrorPhase::kStopped && !check_ins_->refusal().ok())
+        each.problem = check_ins_->refusal();
+    }
+    return reports;
+  });
 }
 
 std::vector<MirrorReport> Edge::GatherReports() const {

@@ -61,6 +61,7 @@ class Edge final : private MirrorHost {
   void Stop();
 
   const EdgeOptions& options() const { return options_; }
+  // CheckIns::refusal counts as the problem of each mirror that is not stopped.
   std::vector<MirrorReport> Reports() const;
   // As CheckIns::renewal_error.
   absl::Status RenewalError() const;

@@ -57,9 +57,8 @@ absl::Status AddCertificates(const Service& service, const v1::CheckInRequest& r
       storage::ReadResult renewal,
       ReadText(service, RenewalKeyOf(request.name(), report.certificate_key_id())));
   SLIP_ASSIGN_OR_RETURN(const storage::ReadResult announced, ReadText(service, kNextAuthorityKey));
-  // An edge of version 0.5.0 names no authority, and takes none.
   const auto& trusted = report.authority_key_ids();
-  const NextAuthority next = ParseNextAuthority(trusted.empty() ? "" : announced.value);
+  const NextAuthority next = ParseNextAuthority(announced.value);
   const bool is_trusted = std::find(trusted.begin(), trusted.end(), next.key_id) != trusted.end();
   if (!is_trusted) response.set_authority(next.pem);
   // The key expires with its certificate.

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "absl/strings/match.h"
 #include "node/edge/edge_options.h"
 #include "node/edge/mirror_status.h"
 
@@ -78,11 +77,7 @@ void JudgeEdge(FindRoot find_root, absl::Time now, v1::EdgeStatus& edge) {
                         : !edge.agrees()          ? v1::EDGE_STATE_BEHIND
                         : !edge.has_report()      ? v1::EDGE_STATE_UNCHECKED
                                                   : v1::EDGE_STATE_AGREES;
-  if (!edge.has_report()) {
-    // Version 0.4.0 says so only in words.
-    const bool is_stopped = edge.connected() && absl::StrContains(edge.problem(), " is stopped: ");
-    return edge.set_state(is_stopped ? v1::EDGE_STATE_STOPPED : state);
-  }
+  if (!edge.has_report()) return edge.set_state(state);
   for (v1::MirrorStatus& mirror : *edge.mutable_report()->mutable_mirrors()) {
     Finding found{.state = v1::EDGE_STATE_BEHIND};
     if (mirror.phase() == v1::MIRROR_PHASE_STOPPED) {

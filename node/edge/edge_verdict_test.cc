@@ -70,11 +70,11 @@ TEST_F(EdgeVerdictTest, AnUploadAgreesOnlyAsOfItsLastWordAndItsOldestWaitingWrit
   EXPECT_EQ(Judge().report().mirrors(0).agreed_at_ms(), agreed_at_ms - 8000);
 }
 
-TEST_F(EdgeVerdictTest, AnEdgeWithoutAReportIsUncheckedOrStoppedByItsWords) {
+TEST_F(EdgeVerdictTest, AnEdgeWithoutAReportIsUnchecked) {
   edge_.clear_report();
   EXPECT_EQ(Judge().state(), v1::EDGE_STATE_UNCHECKED);
   edge_.set_problem("the upload of \"a/\" is stopped: this disk is new");
-  EXPECT_EQ(Judge().state(), v1::EDGE_STATE_STOPPED);
+  EXPECT_EQ(Judge().state(), v1::EDGE_STATE_HELD_UP);
   edge_.set_connected(false);
   EXPECT_EQ(Judge().state(), v1::EDGE_STATE_AWAY);
 }

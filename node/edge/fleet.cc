@@ -37,6 +37,18 @@ absl::Status CheckCheckIn(const v1::CheckInRequest& request) {
   return absl::OkStatus();
 }
 
+// Refuses an edge of a version from 0.1.0 to 0.5.x. Its record says why, and confirms no mirror.
+absl::Status CheckEdgeVersion(v1::EdgeStatus& edge) {
+  const std::string& version = edge.report().program_version();
+  if (version.find('.', 2) != 3 || version >= "0.6") return absl::OkStatus();
+  edge.set_agrees(false);
+  edge.set_problem(
+      "the version is too old for the hub: upgrade it to 0.6.0 first, or stop all its nodes and "
+      "start the hub's version on the same data");
+  for (v1::MirrorStatus& mirror : *edge.mutable_report()->mutable_mirrors()) mirror.clear_phase();
+  return absl::FailedPreconditionError(edge.problem());
+}
+
 }  // namespace
 
 Fleet::Fleet(const Service* service, const FleetOptions& options)
@@ -47,8 +59,7 @@ Fleet::Fleet(const Service* service, const FleetOptions& options)
       roots_(service, &loop_),
       hosts_(service, &loop_, options.hosts) {}
 
-absl::Status Fleet::CheckIn(const v1::CheckInRequest& request,
-                            absl::optional<absl::Time> certificate_end) {
+absl::Status Fleet::CheckIn(const v1::CheckInRequest& request) {
   SLIP_RETURN_IF_ERROR(CheckCheckIn(request));
   const absl::Time now = WallNow();
   Guest guest{
@@ -61,9 +72,7 @@ absl::Status Fleet::CheckIn(const v1::CheckInRequest& request,
   status.set_seen_at_ms(absl::ToUnixMillis(now));
   status.set_agrees(request.agrees());
   status.set_problem(request.problem());
-  status.set_certificate_expires_at_ms(certificate_end.has_value()
-                                           ? absl::ToUnixMillis(*certificate_end)
-                                           : request.report().certificate_expires_at_ms());
+  status.set_certificate_expires_at_ms(request.report().certificate_expires_at_ms());
   if (request.has_report()) {
     *status.mutable_report() = request.report();
     const absl::Duration error =
@@ -71,13 +80,14 @@ absl::Status Fleet::CheckIn(const v1::CheckInRequest& request,
     if (absl::AbsDuration(error) > MirrorOptions().clock_skew_max)
       status.set_clock_error_ms(absl::ToInt64Milliseconds(error));
   }
+  const absl::Status refusal = CheckEdgeVersion(status);
   const std::string id = GuestIdOf(status);
   absl::MutexLock lock(&mutex_);
   if (!guests_.contains(id)) SLIP_RETURN_IF_ERROR(CheckRoom(request.name()));
   if (!std::exchange(is_sweeping_, true))
     loop_.RunAfter(options_.sweep_period, [this] { Sweep(); });
   guests_[id] = std::move(guest);
-  return absl::OkStatus();
+  return refusal;
 }
 
 absl::Status Fleet::CheckRoom(const std::string& name) const {

@@ -53,10 +53,9 @@ class Fleet {
   void Stop() { loop_.Stop(); }
 
   // Notes a check-in, without waiting. INVALID_ARGUMENT (MESSAGE_INVALID) if it has no name or is
-  // too long; RESOURCE_EXHAUSTED (TOO_BUSY) for an edge too many. `certificate_end` is that of the
-  // connection, for an edge that sends no report.
-  absl::Status CheckIn(const v1::CheckInRequest& request,
-                       absl::optional<absl::Time> certificate_end = {}) ABSL_LOCKS_EXCLUDED(mutex_);
+  // too long; RESOURCE_EXHAUSTED (TOO_BUSY) for an edge too many. FAILED_PRECONDITION for one of a
+  // version before 0.6.0, which is listed as held up by that.
+  absl::Status CheckIn(const v1::CheckInRequest& request) ABSL_LOCKS_EXCLUDED(mutex_);
 
   // May wait for the disk. Errors as EdgeRoster::Read.
   absl::StatusOr<v1::ListEdgesResponse> List();

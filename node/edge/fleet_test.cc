@@ -1,12 +1,15 @@
 #include "node/edge/fleet.h"
 
 #include <cstdint>
+#include <string>
 #include <thread>
+#include <vector>
 
 #include "absl/types/optional.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "node/edge/mirror_status.h"
 #include "node/testing/test_server.h"
 #include "node/threads/real_clock.h"
 
@@ -125,6 +128,44 @@ TEST_F(FleetTest, WritesAReportOnceAndBoundsTheReports) {
   EXPECT_THAT(fleet.hosts().Take("third", FolderAt("/b")), is_too_many);
   EXPECT_THAT(fleet.hosts().Take("web", FolderAt(std::string(kFolderReportBytesMax, 'a'))),
               StatusIs(absl::StatusCode::kInvalidArgument));
+}
+
+TEST_F(FleetTest, RefusesAnEdgeThatIsTooOldAndListsTheWayOn) {
+  Fleet& fleet = *serving().fleet;
+  v1::CheckInRequest request = From("shop");
+  request.mutable_report()->set_program_version("0.5.0");
+  request.mutable_report()->add_mirrors()->set_phase(v1::MIRROR_PHASE_FOLLOWING);
+  const absl::Status refusal = fleet.CheckIn(request);
+  EXPECT_THAT(refusal, StatusIs(absl::StatusCode::kFailedPrecondition));
+  const v1::EdgeStatus edge = AwaitEdge(fleet, true);
+  ASSERT_EQ(edge.state(), v1::EDGE_STATE_HELD_UP);
+  EXPECT_THAT(edge.problem(), testing::HasSubstr("upgrade it to 0.6.0 first"));
+  EXPECT_EQ(edge.problem(), refusal.message());
+  EXPECT_EQ(edge.report().mirrors(0).agreed_at_ms(), 0);
+  for (const char* const version : {"0.6.0", "0.10.0", "1.0.0"}) {
+    request.mutable_report()->set_program_version(version);
+    EXPECT_OK(fleet.CheckIn(request)) << version;
+  }
+}
+
+TEST_F(FleetTest, TakesTheLongestCheckInOfAnEdge) {
+  const std::string text(4096, 'x');
+  MirrorReport mirror;
+  mirror.mirrored = {MirrorDirection::kUpload, std::string(kMirroredPrefixBytesMax, 'p')};
+  mirror.phase = MirrorPhase::kStopped;
+  mirror.problem = absl::FailedPreconditionError(text);
+  mirror.root.emplace();
+  mirror.agreed_at = mirror.waiting_since = WallNow();
+  mirror.stop_id = mirror.waiting_count = mirror.copied_count = mirror.undone_count = UINT64_MAX;
+  mirror.confirmed = mirror.expired_count = UINT64_MAX;
+  mirror.questions = {UINT64_MAX, std::vector(MergeQuestions::kNamedMax, text), UINT64_MAX};
+  for (size_t count = 1; count <= kMirroredPrefixesMax; ++count) {
+    v1::CheckInRequest request =
+        CheckInOf(std::string(255, 'n'), std::vector(count, mirror), WallNow());
+    // This stands for what the report says of the machine and its certificates.
+    request.mutable_report()->set_issuer_key_id(std::string(400, 'k'));
+    EXPECT_OK(serving().fleet->CheckIn(request)) << count;
+  }
 }
 
 TEST_F(FleetTest, RefusesAnEdgeTooManyAndALongCheckIn) {

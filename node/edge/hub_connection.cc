@@ -96,11 +96,10 @@ absl::Status HubConnection::NoteError(const absl::Status& status) {
   const std::string reason = base::ReasonOf(status);
   const bool has_reached_nothing =
       std::find(std::begin(kCheapCauses), std::end(kCheapCauses), words) != std::end(kCheapCauses);
-  if (absl::IsUnimplemented(status)) words = "it is too old for mirrors, which need version 0.4.0";
+  if (absl::IsUnimplemented(status)) words = kHubIsTooOld;
   if (words == kCauseClosedAtOnce) {
-    words += tls_ == nullptr
-                 ? "; if it has certificates, this node needs --hub-tls-dir"
-                 : "; it refuses this node's certificate, is full, or is older than version 0.4.0";
+    words += tls_ == nullptr ? "; if it has certificates, this node needs --hub-tls-dir"
+                             : "; it refuses this node's certificate, or is full";
   }
   const absl::Status named(
       status.code(), absl::StrCat("hub ", route_.endpoint,

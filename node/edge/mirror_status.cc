@@ -21,6 +21,8 @@ namespace {
 
 constexpr absl::Duration kAgreedLagMax = absl::Seconds(10);
 constexpr size_t kConflictBytesMax = 80;
+// Of all mirrors together, so that the longest report fits kEdgeReportBytesMax.
+constexpr size_t kProblemsBytesMax = 2048;
 
 // An error may quote any bytes of a key, and a Protobuf string holds UTF-8 only.
 std::string InAscii(absl::string_view text) {
@@ -99,7 +101,8 @@ v1::CheckInRequest CheckInOf(const std::string& name, absl::Span<const MirrorRep
   request.set_agrees(true);
   for (const MirrorReport& report : reports) {
     v1::MirrorStatus& mirror = *request.mutable_report()->add_mirrors() = ToProto(report);
-    mirror.set_problem(mirror.problem().substr(0, kCheckInBytesMax / 2));
+    mirror.set_problem(mirror.problem().substr(
+        0, std::min(kCheckInBytesMax / 2, kProblemsBytesMax / reports.size())));
     const bool is_late = now - report.waiting_since.value_or(now) > kAgreedLagMax;
     if (report.phase != MirrorPhase::kFollowing || !report.problem.ok() || is_late)
       request.set_agrees(false);

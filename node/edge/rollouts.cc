@@ -37,7 +37,7 @@ bool MayHideHost(const v1::EdgeStatus& edge, const std::string& prefix) {
 
 v1::FolderHost AtEdge(v1::FolderHost host, const v1::EdgeStatus& edge) {
   host.set_name(edge.name());
-  host.set_program_version(edge.has_report() ? edge.report().program_version() : "0.4.0");
+  host.set_program_version(edge.report().program_version());
   host.set_awaited(edge.awaited());
   const auto goes_on = [&host](const v1::FolderHost& each) {
     return each.report().prefix() == host.report().prefix() && !each.report().is_last();

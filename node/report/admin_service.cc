@@ -142,10 +142,9 @@ class AdminService final : public v1::AdminService::CallbackService {
   grpc::ServerUnaryReactor* CheckIn(grpc::CallbackServerContext* context,
                                     const v1::CheckInRequest* request,
                                     v1::CheckInResponse* response) override {
-    return StartSlowCall(*serving_.background, context, Method::kCheckIn, request->SpaceUsedLong(),
-                         [=, this](UnaryCall* call) {
-                           AnswerCheckIn(serving_, *context, *request, call, response);
-                         });
+    return StartSlowCall(
+        *serving_.background, context, Method::kCheckIn, request->SpaceUsedLong(),
+        [=, this](UnaryCall* call) { AnswerCheckIn(serving_, *request, call, response); });
   }
 
   grpc::ServerUnaryReactor* ListEdges(grpc::CallbackServerContext* context,

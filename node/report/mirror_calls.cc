@@ -51,15 +51,14 @@ void AnswerResumeMirror(const Serving& serving, const v1::ResumeMirrorRequest& r
   call->FinishWith(status);
 }
 
-void AnswerCheckIn(const Serving& serving, const grpc::CallbackServerContext& context,
-                   v1::CheckInRequest request, UnaryCall* call, v1::CheckInResponse* response) {
+void AnswerCheckIn(const Serving& serving, v1::CheckInRequest request, UnaryCall* call,
+                   v1::CheckInResponse* response) {
   if (!call->caller_name().empty()) {
     request.set_name(call->caller_name());
     const absl::Status limited = LimitToGrants(call->role(), call->grants(), request);
     if (!limited.ok()) return call->FinishWith(limited);
   }
-  const absl::Status noted = serving.fleet->CheckIn(
-      request, request.has_report() ? absl::nullopt : serving.callers->CertificateEndOf(context));
+  const absl::Status noted = serving.fleet->CheckIn(request);
   if (!noted.ok()) return call->FinishWith(noted);
   absl::StatusOr<v1::CheckInResponse> mail = ReadEdgeMail(*serving.service, request);
   if (!mail.ok()) return call->FinishWith(mail.status());

@@ -13,8 +13,8 @@ void AnswerCompareMirror(const Serving& serving, const v1::CompareMirrorRequest&
                          UnaryCall* call, v1::CompareMirrorResponse* response);
 void AnswerResumeMirror(const Serving& serving, const v1::ResumeMirrorRequest& request,
                         UnaryCall* call);
-void AnswerCheckIn(const Serving& serving, const grpc::CallbackServerContext& context,
-                   v1::CheckInRequest request, UnaryCall* call, v1::CheckInResponse* response);
+void AnswerCheckIn(const Serving& serving, v1::CheckInRequest request, UnaryCall* call,
+                   v1::CheckInResponse* response);
 // May wait for the disk.
 void AnswerListEdges(const Serving& serving, const v1::ListEdgesRequest& request, UnaryCall* call,
                      v1::ListEdgesResponse* response);

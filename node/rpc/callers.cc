@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "absl/time/time.h"
 #include "grpc/grpc_security_constants.h"
 #include "grpcpp/security/auth_context.h"
 #include "node/rpc/caller_metadata.h"
@@ -36,15 +35,6 @@ absl::StatusOr<Identity> Callers::Identify(const grpc::ServerContextBase& contex
   return security_->IdentifyClient(PropertyOf(*connection, GRPC_X509_PEM_CERT_PROPERTY_NAME),
                                    PropertyOf(*connection, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME),
                                    WallNow());
-}
-
-absl::optional<absl::Time> Callers::CertificateEndOf(const grpc::ServerContextBase& context) const {
-  if (security_ == nullptr) return absl::nullopt;
-  const std::shared_ptr<const grpc::AuthContext> connection = context.auth_context();
-  const absl::StatusOr<Verified> client = security_->VerifyClient(
-      PropertyOf(*connection, GRPC_X509_PEM_CERT_PROPERTY_NAME),
-      PropertyOf(*connection, GRPC_X509_PEM_CERT_CHAIN_PROPERTY_NAME), WallNow());
-  return client.ok() ? absl::make_optional(client->ends_at) : absl::nullopt;
 }
 
 }  // namespace slipstream::node

@@ -6,8 +6,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
-#include "absl/types/optional.h"
 #include "grpcpp/server_context.h"
 #include "node/rpc/local_callers.h"
 #include "node/tls/identity.h"
@@ -28,9 +26,6 @@ class Callers {
   // Only with a security. UNAUTHENTICATED (ACCESS_DENIED) if the certificate does not count any
   // more: connections outlive that.
   absl::StatusOr<Identity> Identify(const grpc::ServerContextBase& context) const;
-
-  // Returns when the caller's certificate ends; none unless its connection has one that counts.
-  absl::optional<absl::Time> CertificateEndOf(const grpc::ServerContextBase& context) const;
 
   // Null: there is none.
   const TransportSecurity* security() const { return security_; }

@@ -69,10 +69,3 @@ def forward(endpoint: str, method: str):
       context.set_trailing_metadata(error.trailing_metadata())
       return context.abort(error.code(), error.details())
   return answer
-
-
-def earlier_node(endpoint: str) -> FakeNode:
-  """Returns the node at `endpoint` as one of the first release: it has no keys in order."""
-  return FakeNode({ADMIN + "Status": lambda _request, _context: b"",
-                   **{KV + method: forward(endpoint, KV + method)
-                      for method in ("Get", "Put", "Delete", "BatchWrite", "Scan")}})

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Ranges of keys in slipctl: scan, count, export and delete, also with nodes that have none."""
+"""Ranges of keys in slipctl: scan, count, export and delete."""
 
 import json
 import os
@@ -35,9 +35,12 @@ class RangeTest(SlipctlTest):
     self.assertEqual((result.code, result.error), (OK, ""))
     return [json.loads(line)["key"] for line in result.text.splitlines()]
 
-  def earlier(self, node=None) -> fake_node.FakeNode:
-    """Returns `node`, or the test's own, as one of an earlier version."""
-    fake = fake_node.earlier_node((node or self.node).endpoint)
+  def without_index(self) -> fake_node.FakeNode:
+    """Returns the test's node as one whose index of keys is empty."""
+    fake = fake_node.FakeNode({
+        fake_node.ADMIN + "Status": lambda _request, _context: b"",
+        **{method: fake_node.forward(self.node.endpoint, method)
+           for method in (fake_node.KV + "Scan", fake_node.KV + "List")}})
     self.addCleanup(fake.stop)
     return fake
 
@@ -113,29 +116,12 @@ class CountTest(RangeTest):
     self.assertEqual(self.slipctl("count", "-o", "json").text, '{"keys":9}\n')
     self.assertEqual(self.slipctl("count", "-o", "raw").text, "9\n")
 
-  def test_counts_on_an_earlier_node(self):
-    earlier = self.earlier().endpoint
-    result = slipctl("count", "a/", endpoint=earlier)
-    self.assertEqual((result.code, result.text, result.error), (OK, "3\n", ""))
-    result = slipctl("count", "--from", "a", endpoint=earlier)
-    self.assertEqual((result.code, result.text), (ERROR, ""))
-    self.assertIn("is of an earlier version, which has no --from", result.error)
-
   def test_waits_no_longer_than_told(self):
     fake = fake_node.FakeNode({})
     self.addCleanup(fake.stop)
     fake.add(fake_node.KV + "Count", fake.silence)
     result = slipctl("count", "--timeout", "1s", endpoint=fake.endpoint)
     self.assertEqual((result.code, result.text), (TIMEOUT, ""))
-
-  def test_bears_with_an_earlier_node_as_long_as_told(self):
-    fake = fake_node.FakeNode({})
-    self.addCleanup(fake.stop)
-    fake.add(fake_node.KV + "Scan", fake.silence)
-    # Longer than it would wait for a connection.
-    result = slipctl("count", "--timeout", "2100ms", endpoint=fake.endpoint)
-    self.assertEqual((result.code, result.text, result.error),
-                     (TIMEOUT, "", f"slipctl: no answer from {fake.endpoint} within 2.1 s\n"))
 
 
 class ExportTest(RangeTest):
@@ -149,12 +135,9 @@ class ExportTest(RangeTest):
   def test_writes_by_hash_where_a_list_is_a_search(self):
     in_order = self.slipctl("scan", "-o", "json").text
     by_hash = self.slipctl("scan", "-o", "json", "--order=hash").text
-    node = self.earlier()
+    node = self.without_index()
     told = (f"slipctl: {node.endpoint} has no whole index of keys: it reads through all keys, and "
             "lists them in the order of SHA-256(key)\n")
-    result = slipctl("export", endpoint=node.endpoint)
-    self.assertEqual((result.code, result.text, result.error), (OK, by_hash, told))
-    node.add(fake_node.KV + "List", fake_node.forward(self.node.endpoint, fake_node.KV + "List"))
     for share, arguments, text, error in ((0, [], by_hash, told),
                                           (0.99, ["--prefix="], by_hash, told),
                                           (0.99, ["--from", KEYS[0]], in_order, ""),
@@ -174,7 +157,7 @@ class ExportTest(RangeTest):
         yield b"\x12\x01x"  # ScanResponse.next_page_token, and no items.
         asked.set()
 
-    node = self.earlier()
+    node = self.without_index()
     node.add(fake_node.KV + "Scan", search)
     with subprocess.Popen([harness.SLIPCTL, "export", self.path("file")], stderr=subprocess.PIPE,
                           env=harness.environment(SLIPCTL_ENDPOINT=node.endpoint)) as process:
@@ -250,14 +233,6 @@ class DeleteRangeTest(RangeTest):
       result = self.slipctl("delete", *arguments)
       self.assertEqual((result.code, result.text), (USAGE, ""), arguments)
       self.assertIn(words, result.error)
-    self.assertEqual(self.listed(), KEYS)
-
-  def test_deletes_nothing_on_an_earlier_node(self):
-    earlier = self.earlier().endpoint
-    result = slipctl("delete", "--prefix", "a", "--yes", endpoint=earlier)
-    self.assertEqual((result.code, result.text, result.error),
-                     (ERROR, "", f"slipctl: {earlier} is of an earlier version, which cannot "
-                      "delete ranges: update it\n"))
     self.assertEqual(self.listed(), KEYS)
 
   def test_waits_for_the_count_as_long_as_told(self):
@@ -363,7 +338,7 @@ class EndedDeleteTest(harness.TestCase):
 
 
 class EndpointsTest(RangeTest):
-  """Several endpoints, not all of which know of ranges, or stay."""
+  """Several endpoints, not all of which are nodes, or stay."""
 
   def leaving(self) -> fake_node.FakeNode:
     """Returns a node that leaves after the first four keys of a list."""
@@ -384,40 +359,19 @@ class EndpointsTest(RangeTest):
     self.assertEqual(self.listed("--reverse", endpoint=both), KEYS[::-1])
     self.assertEqual(self.listed("--limit", "6", endpoint=both), KEYS[:6])
 
-  def test_passes_over_earlier_nodes(self):
-    self.assertEqual(self.listed(endpoint=f"{self.earlier().endpoint},{self.node.endpoint}"), KEYS)
-    endpoints = (self.leaving(), self.earlier(), self.node)
+  def test_passes_over_what_does_not_know_the_call(self):
+    other = fake_node.FakeNode({})
+    self.addCleanup(other.stop)
+    self.assertEqual(self.listed(endpoint=f"{other.endpoint},{self.node.endpoint}"), KEYS)
+    endpoints = (self.leaving(), other, self.node)
     self.assertEqual(self.listed(endpoint=",".join(node.endpoint for node in endpoints)), KEYS)
 
-  def test_finishes_no_list_in_another_order(self):
-    leaving, earlier = self.leaving().endpoint, self.earlier().endpoint
-    result = slipctl("scan", "--keys-only", endpoint=f"{leaving},{earlier}")
-    self.assertEqual((result.code, result.text), (UNREACHABLE, "Z\na\na\\tb\na/1\n"))
-    self.assertEqual(result.error, f"slipctl: lost the connection to {leaving}; {earlier} is of an "
-                     "earlier version and cannot go on\n")
-
-  def test_earlier_nodes_list_by_hash_and_it_says_so(self):
-    earlier = self.earlier().endpoint
-    by_hash = self.slipctl("scan", "a", "--order=hash").text
-    for endpoints in (earlier, f"{earlier},{self.earlier().endpoint}"):
-      result = slipctl("scan", "a", endpoint=endpoints)
-      self.assertEqual((result.code, result.text), (OK, by_hash))
-      self.assertEqual(result.error, f"slipctl: {earlier} is of an earlier version: it reads "
-                       "through all keys, and lists them in the order of SHA-256(key)\n")
-    self.assertIn("earlier version", slipctl("scan", "none", endpoint=earlier).error)
-    for arguments in (["--from", "a"], ["--to", "b"], ["--reverse"]):
-      result = slipctl("scan", *arguments, endpoint=earlier)
-      self.assertEqual((result.code, result.text, result.error),
-                       (ERROR, "", f"slipctl: {earlier} is of an earlier version, which has no "
-                        "--from, --to and --reverse: update it, or use --prefix alone\n"))
-
-  def test_an_earlier_node_that_leaves_has_a_successor(self):
-    first, second = self.earlier(), self.earlier()
+  def test_a_scan_by_hash_goes_on_at_the_next_node(self):
+    first = self.without_index()
     first.add(fake_node.KV + "Scan",
               fake_node.refuse(grpc.StatusCode.UNAVAILABLE, "in words", "DRAINING"))
-    result = slipctl("scan", "--keys-only", endpoint=f"{first.endpoint},{second.endpoint}")
-    self.assertEqual((result.code, sorted(result.text.splitlines())),
-                     (OK, sorted(key.replace("\t", "\\t") for key in KEYS)))
+    listed = self.listed("--order=hash", endpoint=f"{first.endpoint},{self.node.endpoint}")
+    self.assertCountEqual(listed, KEYS)
 
 
 if __name__ == "__main__":

@@ -1008,8 +1008,8 @@ class FakeNodeTest(harness.TestCase):
   def test_says_that_the_other_side_is_no_node(self):
     result = slipctl("get", "a", endpoint=self.fake.endpoint)
     self.assertEqual(result.code, ERROR)
-    self.assertIn(f"{self.fake.endpoint} does not know this call; is it a Slipstream node?",
-                  result.error)
+    self.assertIn(f"{self.fake.endpoint} is no Slipstream node, or is too old: upgrade it to 0.6.0 "
+                  "first, or stop all nodes and start this version on the same data", result.error)
 
 
 if __name__ == "__main__":

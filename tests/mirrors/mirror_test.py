@@ -12,7 +12,7 @@ import time
 import grpc
 
 from tests import harness
-from tests.harness import clocks, cluster, wait_until_none
+from tests.harness import clocks, cluster, fake_node, wait_until_none
 from tests.harness.edges import SECONDS_MAX, kv, mirror_of, put_all, values, wait_for_problem
 from tests.mirrors.pair import CLOCK_OFFSET, PREFIXES, HubAndEdgeTestCase, ask, noise
 
@@ -200,7 +200,18 @@ class TellingTest(HubAndEdgeTestCase):
     old.add_insecure_port(self.hub_address)
     old.start()
     self.addCleanup(old.stop, None)
-    wait_for_problem(self.start_edge(), b"shop/", "too old")
+    wait_for_problem(self.start_edge(), b"shop/", "too old: upgrade it to 0.6.0 first")
+
+  def test_an_edge_tells_that_its_hub_does_not_read_its_report(self):
+    too_long = fake_node.refuse(grpc.StatusCode.INVALID_ARGUMENT, "too long", "MESSAGE_INVALID")
+    for name, check_in, words in (("one", lambda _request, _context: b"", "to 0.6.0 first"),
+                                  ("two", too_long, "too long")):
+      hub = fake_node.FakeNode({fake_node.ADMIN + "CheckIn": check_in})
+      self.addCleanup(hub.stop)
+      for method in ("Watch", "Wait", "Get", "MultiGet", "Digests", "List"):
+        hub.add(fake_node.KV + method, hub.silence)
+      edge = self.start(name, f"--hub={hub.endpoint}", "--download=config/")
+      wait_for_problem(edge, b"config/", words)
 
   def test_digests_and_times_of_expiry_keep_their_limits(self):
     def digests(*splits):

@@ -172,10 +172,10 @@ class FetchTest(FetchTestCase):
     self.assertIn(f"{segment} is damaged", result.error)
     self.assertEqual(self.verify(result.json["path"])["root"], node.root())
 
-  def test_passes_by_an_earlier_version_or_says_what_to_do(self):
-    earlier = self.fake()
-    self.assertIn("slipctl snapshot save", self.fetch(earlier, code=ERROR).error)
-    self.assertEqual(self.fetch([earlier, self.filled(3)]).json["keys"], 3)
+  def test_passes_by_what_does_not_know_the_call(self):
+    other = self.fake()
+    self.assertIn("is too old", self.fetch(other, code=ERROR).error)
+    self.assertEqual(self.fetch([other, self.filled(3)]).json["keys"], 3)
 
   def test_prefers_the_node_of_the_last_snapshot(self):
     nodes = [self.filled(1, name="n1"), self.filled(2, name="n2")]

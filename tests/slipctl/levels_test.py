@@ -11,7 +11,7 @@ import grpc
 from tests import harness
 from tests.harness import fake_node, wait_until
 from tests.slipctl.fixture import (ERROR, NOT_FOUND, OK, TIMEOUT, UNKNOWN, UNREACHABLE, USAGE,
-                                   SlipctlTestCase, Watch, answer, kv, slipctl)
+                                   SlipctlTestCase, Watch, admin, answer, kv, slipctl)
 
 PAIR = b"a\t1\n"
 # In this order each finds something to do.
@@ -179,16 +179,26 @@ class NodeTest(SlipctlTestCase):
     result = self.expect(OK, node, "put", "a", "1", "-o", "json")
     self.assertEqual(result.json["superseded_by"], SOME_VERSION)
 
-  def test_an_earlier_version_is_refused_before_anything_is_written(self):
-    earlier = fake_node.earlier_node(self.node.endpoint)
-    self.addCleanup(earlier.stop)
+  def test_a_node_that_is_too_old_is_refused_before_anything_is_written(self):
+    way = "too old: upgrade it to 0.6.0 first, or stop all nodes"
+    old = self.fake(Status=answer(admin.StatusResponse(program_version="0.5.0")),
+                    Put=fake_node.forward(self.node.endpoint, fake_node.KV + "Put"))
     for command in (*([*each, "--level=quorum"] for each in WRITES), ["put", "a", "1", self.flag],
-                    ["wait", "--version", SOME_VERSION], ["watch"], ["explain", "a"]):
-      self.assertIn("of an earlier version", self.expect(ERROR, earlier, *command).error)
+                    ["wait", "--version", SOME_VERSION], ["watch"], ["explain", "a"], ["status"],
+                    ["count"], ["scan"], ["export"]):
+      self.assertIn(way, self.expect(ERROR, old, *command).error)
+    old.add(fake_node.KV + "Pipeline", old.silence)
+    self.assertIn(way, self.expect(ERROR, old, "import", stdin=PAIR).error)
     self.expect(NOT_FOUND, self.node, "get", "a")
-    self.put(earlier, "a", "1", "--level=one")
-    version = self.put([earlier, self.node], "a", "1", "--level=quorum")
-    self.expect(OK, [earlier, self.node], "wait", "--version", version)
+    self.put([old, self.node], "a", "1", "--level=quorum")
+    self.expect(OK, [old, self.node], "status", "-o", "json")
+    for version in ("0.6.0", "0.10.0", "1.0.0"):
+      later = self.fake(Status=answer(admin.StatusResponse(program_version=version)))
+      self.expect(OK, later, "status", "-o", "json")
+
+  def test_a_write_whose_level_was_ignored_is_in_doubt(self):
+    node = self.fake(Wait=answer(kv.WaitResponse()), Put=answer(kv.PutResponse()))
+    self.assertIn("too old", self.expect(UNKNOWN, node, "put", "a", "1", "--level=quorum").error)
 
   def test_each_command_leaves_a_token(self):
     for command in (*WRITES, *READS):

@@ -188,10 +188,6 @@ class FakeTest(SlipctlTestCase):
     self.assertIn("the change may still be made", result.error)
     self.assertEqual(self.changes, [])
 
-  def test_names_a_node_of_an_earlier_version(self):
-    result = self.expect(ERROR, self.fake(), "member", "remove", "n2")
-    self.assertIn("is of an earlier version, which cannot change the members", result.error)
-
   def test_refuses_wrong_arguments_before_it_asks_a_node(self):
     node = self.remover()
     for arguments in ([], ["join"], ["list", "n1"], ["add"], ["add", "a:1", "b:1"],

@@ -121,20 +121,10 @@ class NodeTest(SlipctlTestCase):
     self.expect(OK, [alone, self.node], "incr", "n", SERIAL, "--timeout=4s")
     self.expect(NOT_FOUND, alone, "get", "n")
 
-  def test_an_earlier_version_is_named_and_passed_by(self):
-    invalid = fake_node.refuse(grpc.StatusCode.INVALID_ARGUMENT, "level 4", "MESSAGE_INVALID")
-    calls = {"Wait": answer(kv.WaitResponse()),
-             **dict.fromkeys(("Get", "Put", "Delete", "Transact"), invalid)}
-    earlier = self.fake(**calls)
-    for command in (*(command for _, command in WRITES), ["get", KEY]):
-      self.assertIn("of an earlier version", self.expect(ERROR, earlier, *command, SERIAL).error)
-    for _, command in WRITES:
-      self.expect(OK, [earlier, self.node], *command, SERIAL)
-    self.assertIn("of an earlier version",
-                  self.expect(ERROR, earlier, "lock", "job", "--", "true").error)
-    # What a node that knows the level finds wrong is told as it is.
-    later = self.fake(Touch=invalid, **calls)
-    self.assertIn("MESSAGE_INVALID", self.expect(ERROR, later, "get", KEY, SERIAL).error)
+  def test_what_a_node_finds_wrong_is_told_as_it_is(self):
+    invalid = fake_node.refuse(grpc.StatusCode.INVALID_ARGUMENT, "wrong", "MESSAGE_INVALID")
+    node = self.fake(Wait=answer(kv.WaitResponse()), Get=invalid)
+    self.assertIn("MESSAGE_INVALID", self.expect(ERROR, node, "get", KEY, SERIAL).error)
 
   def test_commands_of_many_keys_say_that_they_cannot_be_serial(self):
     for command in (["import"], ["delete", "--prefix=a", "--yes"],

@@ -48,7 +48,7 @@ class NodeTest(SlipctlTestCase):
     def ignore_expiry(_request, _context):
       yield kv.WatchResponse(current=True).SerializeToString()
     earlier = self.fake(Watch=ignore_expiry)
-    self.assertIn("cannot tell of expiry", self.expect(ERROR, earlier, "watch", "--expiry").error)
+    self.assertIn("is too old", self.expect(ERROR, earlier, "watch", "--expiry").error)
     watch = Watch(self, [earlier, self.node], "--expiry")
     self.assertEqual(watch.until("\n", "error"), f"slipctl: watching on {self.node.endpoint}\n")
 

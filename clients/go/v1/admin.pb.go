@@ -150,7 +150,7 @@ const (
 	MemberPhase_MEMBER_PHASE_RECOVERING MemberPhase = 3
 	// It may hold keys whose deletes the others have forgotten, and makes a full repair.
 	MemberPhase_MEMBER_PHASE_STALE MemberPhase = 4
-	// It runs a version without epochs.
+	// It runs a version without epochs. No node after version 0.6.0 sends this.
 	MemberPhase_MEMBER_PHASE_OLD MemberPhase = 5
 )
 
@@ -323,7 +323,7 @@ func (MirrorSide) EnumDescriptor() ([]byte, []int) {
 type EdgeState int32
 
 const (
-	// The hub is of version 0.4.0.
+	// The hub has not judged it.
 	EdgeState_EDGE_STATE_UNSPECIFIED EdgeState = 0
 	// It is not connected.
 	EdgeState_EDGE_STATE_AWAY EdgeState = 1
@@ -333,7 +333,7 @@ const (
 	EdgeState_EDGE_STATE_HELD_UP EdgeState = 3
 	// It lacks changes, or has some that the hub lacks.
 	EdgeState_EDGE_STATE_BEHIND EdgeState = 4
-	// It says that it agrees, but is of version 0.4.0, or the hub has yet to work out a root.
+	// It says that it agrees, but has sent no report, or the hub has yet to work out a root.
 	EdgeState_EDGE_STATE_UNCHECKED EdgeState = 5
 	// Each download has the hub's present root, or all changes up to its `agreed_at_ms`, which is
 	// recent. No upload has a change that has waited for ten seconds, or a root that is known to be
@@ -607,7 +607,7 @@ type StatusResponse struct {
 	// How several reads go to the disk: "io_uring", or "one after the other" and why in brackets.
 	ReadMany string `protobuf:"bytes,50,opt,name=read_many,json=readMany,proto3" json:"read_many,omitempty"`
 	// How frames of the log go to the disk: "one at a time, by each thread", or "one at a time,
-	// through the page cache". Earlier versions may say "io_uring".
+	// through the page cache".
 	LogWrites string `protobuf:"bytes,51,opt,name=log_writes,json=logWrites,proto3" json:"log_writes,omitempty"`
 	// The cluster that the node belongs to; empty: one without a name.
 	ClusterName string `protobuf:"bytes,53,opt,name=cluster_name,json=clusterName,proto3" json:"cluster_name,omitempty"`
@@ -673,7 +673,7 @@ type StatusResponse struct {
 	Mirrors []*MirrorStatus `protobuf:"bytes,94,rep,name=mirrors,proto3" json:"mirrors,omitempty"`
 	// Absent without --redis-listen.
 	Redis *RedisStatus `protobuf:"bytes,95,opt,name=redis,proto3" json:"redis,omitempty"`
-	// What is out of order at this node and at its peers. Version 0.5.0 does not send it.
+	// What is out of order at this node and at its peers.
 	Conditions *Conditions `protobuf:"bytes,96,opt,name=conditions,proto3" json:"conditions,omitempty"`
 }
 
@@ -1464,13 +1464,13 @@ type RedisStatus struct {
 	CommandCount uint64 `protobuf:"varint,3,opt,name=command_count,json=commandCount,proto3" json:"command_count,omitempty"`
 	// What an operator is to mend, in sentences.
 	Problems [][]byte `protobuf:"bytes,4,rep,name=problems,proto3" json:"problems,omitempty"`
-	// Its rules, as --redis-keys has them. Version 0.4.0 sends none of the fields from here on.
+	// Its rules, as --redis-keys has them.
 	Keys []byte `protobuf:"bytes,5,opt,name=keys,proto3" json:"keys,omitempty"`
 	// Its databases, as --redis-databases has them; empty for the default.
 	Databases []byte `protobuf:"bytes,6,opt,name=databases,proto3" json:"databases,omitempty"`
 	// Where it also listens without TLS; empty if nowhere.
 	PlainEndpoint string `protobuf:"bytes,7,opt,name=plain_endpoint,json=plainEndpoint,proto3" json:"plain_endpoint,omitempty"`
-	// Whether it writes lists and sorted sets. It does not while a member is too old to read them.
+	// Whether it writes lists and sorted sets.
 	WritesLists bool `protobuf:"varint,8,opt,name=writes_lists,json=writesLists,proto3" json:"writes_lists,omitempty"`
 	// What its clients have met within the last hour, and may not have told anybody.
 	Notices []*RedisNotice `protobuf:"bytes,9,rep,name=notices,proto3" json:"notices,omitempty"`
@@ -4274,7 +4274,7 @@ type MirrorStatus struct {
 	ExpiredKeyCount uint64 `protobuf:"varint,15,opt,name=expired_key_count,json=expiredKeyCount,proto3" json:"expired_key_count,omitempty"`
 	// More keys wait than waiting_key_count says.
 	HasMoreWaiting bool `protobuf:"varint,16,opt,name=has_more_waiting,json=hasMoreWaiting,proto3" json:"has_more_waiting,omitempty"`
-	// Of a stopped upload: its resume knows `asks_first`, and so does the hub node that reports it.
+	// Set for each stopped upload: its resume knows `asks_first`.
 	CanAsk bool `protobuf:"varint,17,opt,name=can_ask,json=canAsk,proto3" json:"can_ask,omitempty"`
 	// The first few of the keys of conflict_count, each cut to 80 bytes.
 	Conflicts [][]byte `protobuf:"bytes,18,rep,name=conflicts,proto3" json:"conflicts,omitempty"`
@@ -4695,7 +4695,6 @@ type MirrorOrder struct {
 	// Of an upload.
 	Side MirrorSide `protobuf:"varint,5,opt,name=side,proto3,enum=slipstream.v1.MirrorSide" json:"side,omitempty"`
 	// Of an upload: it stays stopped rather than delete keys at the edge that the hub has deleted.
-	// Set it only if MirrorStatus.can_ask is, as a hub of version 0.5.0 ignores such an order.
 	AsksFirst bool `protobuf:"varint,6,opt,name=asks_first,json=asksFirst,proto3" json:"asks_first,omitempty"`
 }
 
@@ -4966,8 +4965,7 @@ func (x *EdgeReport) GetHasMoreFolders() bool {
 	return false
 }
 
-// What an edge says of itself, in at most 1 KiB and a report of 8 KiB. Version 0.4.0 takes no more
-// than 1 KiB in all.
+// What an edge says of itself, in at most 1 KiB and a report of 8 KiB.
 type CheckInRequest struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
@@ -4979,7 +4977,8 @@ type CheckInRequest struct {
 	Agrees bool `protobuf:"varint,2,opt,name=agrees,proto3" json:"agrees,omitempty"`
 	// What holds a mirror up, in words; may be empty.
 	Problem string `protobuf:"bytes,3,opt,name=problem,proto3" json:"problem,omitempty"`
-	// Absent of version 0.4.0.
+	// Without it, the hub cannot check the edge. One of a version before 0.6.0 is refused with
+	// FAILED_PRECONDITION.
 	Report *EdgeReport `protobuf:"bytes,4,opt,name=report,proto3" json:"report,omitempty"`
 	// The edge is stopping, and so is away from now on.
 	Leaves bool `protobuf:"varint,5,opt,name=leaves,proto3" json:"leaves,omitempty"`
@@ -5058,7 +5057,7 @@ type CheckInResponse struct {
 	sizeCache     protoimpl.SizeCache
 	unknownFields protoimpl.UnknownFields
 
-	// The hub has read the report. One of version 0.4.0 has not.
+	// Always set. An edge takes a hub that does not set it for too old.
 	KnowsReports bool `protobuf:"varint,1,opt,name=knows_reports,json=knowsReports,proto3" json:"knows_reports,omitempty"`
 	// For its stopped mirrors.
 	Orders []*MirrorOrder `protobuf:"bytes,2,rep,name=orders,proto3" json:"orders,omitempty"`
@@ -5251,7 +5250,7 @@ type EdgeStatus struct {
 	// When it has last checked in, in Unix milliseconds. If its hub node has stopped before it, the
 	// time may be up to an hour early. Of a connected edge it is the present.
 	SeenAtMs uint64 `protobuf:"varint,3,opt,name=seen_at_ms,json=seenAtMs,proto3" json:"seen_at_ms,omitempty"`
-	// As EDGE_STATE_AGREES. Of an edge that is away or of version 0.4.0, it is that edge's last word.
+	// As EDGE_STATE_AGREES. Of an edge that is away or has no report, it is that edge's last word.
 	Agrees bool `protobuf:"varint,4,opt,name=agrees,proto3" json:"agrees,omitempty"`
 	// Of its last check-in.
 	Problem string `protobuf:"bytes,5,opt,name=problem,proto3" json:"problem,omitempty"`
@@ -5262,7 +5261,7 @@ type EdgeStatus struct {
 	// How far its clock was ahead of the hub's, in milliseconds; negative: behind. 0 if they were
 	// within a minute.
 	ClockErrorMs int64 `protobuf:"zigzag64,8,opt,name=clock_error_ms,json=clockErrorMs,proto3" json:"clock_error_ms,omitempty"`
-	// As in EdgeReport. Of an edge of version 0.4.0, the hub reads it from the connection.
+	// As in EdgeReport.
 	CertificateExpiresAtMs uint64 `protobuf:"varint,9,opt,name=certificate_expires_at_ms,json=certificateExpiresAtMs,proto3" json:"certificate_expires_at_ms,omitempty"`
 	// It is not connected, but may be about to reconnect: its hub node is gone, or this one has just
 	// started.

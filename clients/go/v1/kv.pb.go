@@ -2151,7 +2151,7 @@ func (x *ScanRequest) GetToken() string {
 }
 
 // Why an answer about a range of keys may be incomplete. Another node may have a complete one. A
-// node that is merely cut off from its peers does not say this, nor does one before version 0.6.0.
+// node that is merely cut off from its peers does not say this.
 type Incomplete struct {
 	state         protoimpl.MessageState
 	sizeCache     protoimpl.SizeCache
