@@ -45,8 +45,8 @@ class Newcomers {
   // `gossip` must outlive this object.
   explicit Newcomers(const Gossip* gossip) : gossip_(*gossip) {}
 
-  // Another node has asked for an exchange, as it does every `interval`. 0: it does not say, being
-  // of an earlier version or asking out of turn; then what it said before stands.
+  // Another node has asked for an exchange, as it does every `interval`. 0: it asks out of turn;
+  // then what it said before stands.
   void OnCalled(const Newcomer& node, absl::Duration interval, absl::Time now);
   // Forgets the callers that have become members or have stopped calling.
   void Tick(absl::Time now);

@@ -61,10 +61,7 @@ absl::Status SharedIdError(absl::string_view endpoint, const NodeSummary& node,
   absl::string_view why =
       "one data directory is a copy of the other, and nothing is exchanged; run `slipctl member "
       "start-over` on the copy, which sets its data aside";
-  if (IsSameRun(node, other)) {
-    why = node.run != 0 ? "both are one process; name it once in --peers"
-                        : "one data directory is a copy of the other, or both are one process";
-  }
+  if (IsSameRun(node, other)) why = "both are one process; name it once in --peers";
   return absl::FailedPreconditionError(absl::StrFormat(
       "%s answers with node id %016x, which %s has: %s", endpoint, node.node_id, other_name, why));
 }

@@ -41,7 +41,7 @@ struct NodeSummary {
   uint64_t key_count = 0;  // Live keys: those under `root`.
   uint64_t expired_count = 0;  // How many of the live keys have expired.
   base::Hlc hlc = 0;           // The greatest HLC that the node has issued or seen.
-  uint64_t run = 0;            // A random id of the process; 0 if it sends none.
+  uint64_t run = 0;            // A random id of the process.
   std::string cluster_name;    // Empty: its cluster has no name.
   uint64_t cluster_id = 0;     // 0 if the node has no epoch.
   uint64_t clock_ms = 0;       // The node's wall clock when it answered; 0 if not sent.

@@ -343,11 +343,13 @@ TEST(ServerDrainTest, NothingIsToldOfAWriteThatIsNotDurable) {
         TestServer::Call(server.admin(), &v1::AdminService::Stub::Members, v1::MembersRequest())
             .status(),
         TestServer::Call(server.admin(), &v1::AdminService::Stub::Prove, prove).status(),
-        TestServer::Call(server.peer(), &v1::PeerService::Stub::ExchangeRoots,
-                         ToProto(ExchangeRootsRequest{.sender = {.node_id = 9}}))
+        server
+            .CallAsPeer<v1::ExchangeRootsResponse>(
+                ToProto(ExchangeRootsRequest{.sender = {.node_id = 9}}))
             .status(),
-        TestServer::Call(server.peer(), &v1::PeerService::Stub::FetchRecords,
-                         ToProto(FetchRecordsRequest{.key_ids = {base::KeyIdOf("key")}}))
+        server
+            .CallAsPeer<v1::FetchRecordsResponse>(
+                ToProto(FetchRecordsRequest{.key_ids = {base::KeyIdOf("key")}}))
             .status()}) {
     EXPECT_THAT(status, StatusIs(absl::StatusCode::kUnavailable));
     EXPECT_EQ(base::ReasonOf(status), base::kReasonEngineFailed);

@@ -24,14 +24,6 @@ using ::testing::HasSubstr;
 
 class ServerPeerTest : public ::testing::Test {
  protected:
-  template <typename Request, typename Response>
-  absl::StatusOr<Response> Call(grpc::Status (v1::PeerService::Stub::*method)(grpc::ClientContext*,
-                                                                              const Request&,
-                                                                              Response*),
-                                const Request& request) {
-    return TestServer::Call(server_.peer(), method, request);
-  }
-
   template <typename Result>
   void ExpectInvalid(const Result& result, const std::string& what) {
     EXPECT_THAT(result, StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr(what)));
@@ -60,7 +52,7 @@ TEST_F(ServerPeerTest, TellsItsRoot) {
   request.sender.node_id = 1;
   request.sender.name = "peer";
   ASSERT_OK_AND_ASSIGN(const v1::ExchangeRootsResponse response,
-                       Call(&v1::PeerService::Stub::ExchangeRoots, ToProto(request)));
+                       server_.CallAsPeer<v1::ExchangeRootsResponse>(ToProto(request)));
   EXPECT_EQ(response.responder().name(), "n1");
   EXPECT_EQ(response.responder().key_count(), 1u);
   EXPECT_EQ(response.responder().root(),
@@ -70,7 +62,7 @@ TEST_F(ServerPeerTest, TellsItsRoot) {
 TEST_F(ServerPeerTest, TakesRecordsOnceAndDurably) {
   const storage::Record record = SomeRecord();
   ASSERT_OK_AND_ASSIGN(v1::PushRecordsResponse response,
-                       Call(&v1::PeerService::Stub::PushRecords, Push(record)));
+                       server_.CallAsPeer<v1::PushRecordsResponse>(Push(record)));
   EXPECT_EQ(response.applied_count(), 1u);
   const storage::Engine& engine = server_.server().replica().engine();
   EXPECT_EQ(engine.durable_lsn(), engine.appended_lsn());
@@ -78,7 +70,7 @@ TEST_F(ServerPeerTest, TakesRecordsOnceAndDurably) {
   EXPECT_EQ(read.value(), "value");
   EXPECT_EQ(read.version().hlc(), record.version.hlc);
   EXPECT_EQ(read.version().actor(), 77u);
-  ASSERT_OK_AND_ASSIGN(response, Call(&v1::PeerService::Stub::PushRecords, Push(record)));
+  ASSERT_OK_AND_ASSIGN(response, server_.CallAsPeer<v1::PushRecordsResponse>(Push(record)));
   EXPECT_EQ(response.applied_count(), 0u);
 }
 
@@ -86,7 +78,7 @@ TEST_F(ServerPeerTest, HoldsBackRecordsFromTheFuture) {
   storage::Record record = SomeRecord();
   record.version.hlc = base::HlcFromTime(WallNow() + absl::Hours(1));
   ASSERT_OK_AND_ASSIGN(const v1::PushRecordsResponse response,
-                       Call(&v1::PeerService::Stub::PushRecords, Push(record)));
+                       server_.CallAsPeer<v1::PushRecordsResponse>(Push(record)));
   EXPECT_EQ(response.applied_count(), 0u);
   EXPECT_EQ(response.held_back_count(), 1u);
   EXPECT_THAT(server_.Get("key"), StatusIs(absl::StatusCode::kNotFound));
@@ -96,7 +88,7 @@ TEST_F(ServerPeerTest, HandsOverRecords) {
   ASSERT_OK(server_.Put("a", "1"));
   FetchRecordsRequest request{.key_ids = {base::KeyIdOf("a"), base::KeyIdOf("absent")}};
   ASSERT_OK_AND_ASSIGN(v1::FetchRecordsResponse message,
-                       Call(&v1::PeerService::Stub::FetchRecords, ToProto(request)));
+                       server_.CallAsPeer<v1::FetchRecordsResponse>(ToProto(request)));
   ASSERT_OK_AND_ASSIGN(const FetchRecordsResponse response, FromProto(message));
   EXPECT_EQ(response.handled_count, 2u);
   ASSERT_EQ(response.records.size(), 1u);
@@ -105,19 +97,26 @@ TEST_F(ServerPeerTest, HandsOverRecords) {
 }
 
 TEST_F(ServerPeerTest, RefusesWhatBreaksTheWire) {
-  ExpectInvalid(Call(&v1::PeerService::Stub::ExchangeRoots, v1::ExchangeRootsRequest()),
+  ExpectInvalid(server_.CallAsPeer<v1::ExchangeRootsResponse>(v1::ExchangeRootsRequest()),
                 "sender: is missing");
   v1::FetchRecordsRequest fetch;
   fetch.set_key_ids("short");
-  ExpectInvalid(Call(&v1::PeerService::Stub::FetchRecords, fetch), "key_ids: 5 bytes");
-  ExpectInvalid(Call(&v1::PeerService::Stub::Reconcile, v1::ReconcileRequest()), "salt: 0 bytes");
+  ExpectInvalid(server_.CallAsPeer<v1::FetchRecordsResponse>(fetch), "key_ids: 5 bytes");
+  ExpectInvalid(server_.CallAsPeer<v1::ReconcileResponse>(v1::ReconcileRequest()), "salt: 0 bytes");
   v1::PushRecordsRequest push = Push(SomeRecord());
   push.mutable_groups(0)->mutable_records(0)->set_key("");
-  ExpectInvalid(Call(&v1::PeerService::Stub::PushRecords, push),
+  ExpectInvalid(server_.CallAsPeer<v1::PushRecordsResponse>(push),
                 "groups[0].records[0].key: 0 bytes");
   push = Push(SomeRecord());
   push.mutable_groups(0)->mutable_records(0)->set_value(std::string(kWireValueBytesMax + 1, 'v'));
-  ExpectInvalid(Call(&v1::PeerService::Stub::PushRecords, push), "value: 8388609 bytes");
+  ExpectInvalid(server_.CallAsPeer<v1::PushRecordsResponse>(push), "value: 8388609 bytes");
+}
+
+TEST_F(ServerPeerTest, TellsAPeerThatSendsNoChecksumHowToUpgrade) {
+  ExpectInvalid(
+      TestServer::Call(server_.peer(), &v1::PeerService::Stub::PushRecords, Push(SomeRecord())),
+      "upgrade that node to 0.6.0 first");
+  EXPECT_THAT(server_.Get("key"), StatusIs(absl::StatusCode::kNotFound));
 }
 
 TEST_F(ServerPeerTest, RefusesListsThatAreNoLists) {
@@ -126,7 +125,7 @@ TEST_F(ServerPeerTest, RefusesListsThatAreNoLists) {
   v1::EntryList& list = *reconcile.add_lists();
   list.set_bit_count(4);
   list.set_prefix("\xff");
-  ExpectInvalid(Call(&v1::PeerService::Stub::Reconcile, reconcile),
+  ExpectInvalid(server_.CallAsPeer<v1::ReconcileResponse>(reconcile),
                 "lists[0].prefix: bits after the first 4");
 }
 

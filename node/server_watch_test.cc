@@ -223,13 +223,13 @@ TEST_F(ServerWatchTokenTest, OtherCallsTakeTheTokenOfAWatch) {
   EXPECT_OK(TestServer::Call(node_.kv(), &v1::KvService::Stub::Get, request));
 }
 
-TEST_F(ServerWatchTokenTest, TokensNameNoKeysWhileAMemberMayBeOld) {
+TEST_F(ServerWatchTokenTest, TokensNameTheirKeysBeforeThereIsAnEpoch) {
   ServerOptions options = Options();
   // That peer has other members, so the two never found an epoch.
   options.replica.peers = {node_.address()};
   TestServer member(options, /*disk=*/nullptr, /*seed=*/2);
   ASSERT_OK_AND_ASSIGN(const gossip::Token token, gossip::ParseToken(FirstToken(member, "app/")));
-  EXPECT_EQ(token.Of(kRangeActor), 0);
+  EXPECT_NE(token.Of(kRangeActor), 0);
 }
 
 }  // namespace

@@ -2,7 +2,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "gossip/contact.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/vote_check.h"
 
 namespace slipstream::gossip {
@@ -18,10 +17,7 @@ bool IsAboutToVote(const PeerMarks& peer_marks, const Ledger& ledger, const Peer
   if (peer_marks.votes() || !has_place) return false;
   size_t count = 0;
   for (const Member* const member : peer_marks.members().others()) {
-    const PeerMarks::Peer* const other = peer_marks.Find(*member);
-    if (member->role == MemberRole::kVoter && other != nullptr &&
-        KnowsEpochs(other->heartbeat.progress))
-      ++count;
+    if (member->role == MemberRole::kVoter && peer_marks.Find(*member) != nullptr) ++count;
   }
   const bool are_all_others = count + 1 == peer_marks.voter_count() && !peer_marks.is_joining();
   return 2 * count > peer_marks.voter_count() || are_all_others;
@@ -30,7 +26,7 @@ bool IsAboutToVote(const PeerMarks& peer_marks, const Ledger& ledger, const Peer
 // Whether the heartbeat of `member`, which is not present, is worth waiting for.
 bool IsAboutToAnswer(const PeerMarks& peer_marks, const Member& member) {
   // One that has answered as an address of --join has yet to answer as a member.
-  if (member.is_reachable()) return !peer_marks.IsWithoutMarks(member);
+  if (member.is_reachable()) return true;
   if (member.state != PeerState::kUnreachable) return member.state == PeerState::kUnknown;
   // The first call may have come before the network, and this voter may be needed to admit the
   // node.

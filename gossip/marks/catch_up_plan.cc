@@ -11,7 +11,6 @@
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/contact.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
@@ -116,11 +115,9 @@ absl::optional<NodeId> CatchUpPlan::NextRequired(absl::Time now) {
   return Take(now, [](NodeId, const Source& source) { return source.was_required; });
 }
 
-// A version without epochs answers whatever the caller's is.
 bool CatchUpPlan::MayServe(const Member& member) const {
   const PeerMarks::Peer* const peer = peer_marks_.Find(member);
-  return peer != nullptr &&
-         (peer_marks_.IsInEpoch(*peer) || !KnowsEpochs(peer->heartbeat.progress));
+  return peer != nullptr && peer_marks_.IsInEpoch(*peer);
 }
 
 absl::optional<NodeId> CatchUpPlan::Take(absl::Time now,

@@ -28,18 +28,8 @@ struct Sighting {
   friend bool operator==(const Sighting&, const Sighting&) = default;
 };
 
-// The version of the peer protocol. Only features.h compares these.
-enum class Protocol : uint32_t {
-  kRoots = 1,       // Version 0.1.0.
-  kMarks = 2,       // Version 0.2.0.
-  kEpochs = 3,      // Version 0.3.0.
-  kLineage = 4,     // Version 0.4.0.
-  kRedisLists = 5,  // Version 0.5.0.
-};
-
 // A node's progress in its epoch. docs/internals/epochs.md defines the terms.
 struct EpochProgress {
-  Protocol protocol = Protocol::kRedisLists;
   uint64_t cluster_id = 0;
   uint64_t epoch = 0;      // 0 if the node has no epoch.
   uint64_t tag = 0;        // As Epoch::tag.

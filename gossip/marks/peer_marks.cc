@@ -11,7 +11,6 @@
 #include "absl/strings/string_view.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/vote_check.h"
@@ -23,7 +22,7 @@ namespace {
 // Whether `heartbeat` left its node before `known` did, though it answers a later call.
 bool IsOutdated(const Heartbeat& heartbeat, const Heartbeat& known) {
   const EpochProgress& told = heartbeat.progress;
-  return heartbeat.actor == known.actor && told.epoch < known.progress.epoch && KnowsEpochs(told) &&
+  return heartbeat.actor == known.actor && told.epoch < known.progress.epoch &&
          (told.epoch == 0 || told.cluster_id == known.progress.cluster_id);
 }
 
@@ -48,33 +47,31 @@ PeerMarks::PeerMarks(NodeId node_id, const PeerTable* members, const Ledger* led
 void PeerMarks::OnMembersChanged() {
   std::erase_if(present_,
                 [this](const auto& each) { return members_.FindReachable(each.first) == nullptr; });
-  std::erase_if(believed_, [this](const auto& each) { return !members_.Has(each.first); });
+  std::erase_if(last_calls_, [this](const auto& each) { return !members_.Has(each.first); });
   // One that never answered may be any of those that an earlier life knew.
   if (members_.Has(0)) return;
   std::erase_if(sightings_, [this](const auto& each) { return !members_.Has(each.first); });
 }
 
-PeerMarks::Heard PeerMarks::OnHeartbeat(NodeId node_id, uint64_t call,
-                                        const absl::optional<Heartbeat>& heartbeat) {
+PeerMarks::Heard PeerMarks::OnHeartbeat(NodeId node_id, uint64_t call, const Heartbeat& heartbeat) {
   if (members_.FindReachable(node_id) == nullptr) return Heard::kIgnored;
-  Believed& believed = believed_[node_id];
-  if (call < believed.call) return Heard::kIgnored;
-  believed = {.call = call,
-              .protocol = heartbeat.has_value() ? heartbeat->progress.protocol : Protocol::kRoots};
+  uint64_t& last_call = last_calls_[node_id];
+  if (call < last_call) return Heard::kIgnored;
+  last_call = call;
   // Whether another node at its endpoint is a member, gossip has yet to judge.
-  if (!heartbeat.has_value() || heartbeat->node_id != node_id) {
+  if (heartbeat.node_id != node_id) {
     present_.erase(node_id);
     return Heard::kIgnored;
   }
   const Peer* const before = Find(node_id);
-  if (before != nullptr && IsOutdated(*heartbeat, before->heartbeat)) return Heard::kIgnored;
-  const bool is_first = before == nullptr || before->heartbeat.actor != heartbeat->actor;
+  if (before != nullptr && IsOutdated(heartbeat, before->heartbeat)) return Heard::kIgnored;
+  const bool is_first = before == nullptr || before->heartbeat.actor != heartbeat.actor;
   Peer& peer = present_[node_id];
   if (is_first) peer = {};
-  peer.marks.Add(heartbeat->heads);
-  if (!heartbeat->is_unsynced) peer.synced.Add(heartbeat->heads);
-  peer.heartbeat = *heartbeat;
-  Remember(*heartbeat);
+  peer.marks.Add(heartbeat.heads);
+  if (!heartbeat.is_unsynced) peer.synced.Add(heartbeat.heads);
+  peer.heartbeat = heartbeat;
+  Remember(heartbeat);
   return is_first ? Heard::kFirst : Heard::kAgain;
 }
 
@@ -100,49 +97,19 @@ bool PeerMarks::OnMark(NodeId node_id, base::ActorId actor, const base::Version&
   return true;
 }
 
-absl::optional<Protocol> PeerMarks::CommonProtocol() const {
-  for (const Member* const member : members_.others()) {
-    if (!believed_.contains(member->node_id())) return absl::nullopt;
-  }
-  return OldestProtocol();
-}
-
-Protocol PeerMarks::OldestProtocol() const {
-  Protocol oldest = EpochProgress().protocol;
-  for (const Member* const member : members_.others()) {
-    const auto believed = believed_.find(member->node_id());
-    if (believed != believed_.end()) oldest = std::min(oldest, believed->second.protocol);
-  }
-  return oldest;
-}
-
 // Founding takes every peer, as nothing has settled yet who the members are.
 bool PeerMarks::CanFound() const {
   const auto takes_part = [this](const Member* member) {
     const Peer* const peer = Find(*member);
     // Until a peer reaches this node, it may yet turn out to have other members.
-    return peer != nullptr && KnowsEpochs(peer->heartbeat.progress) && IsInEpoch(*peer) &&
-           IsReachedBy(peer->heartbeat);
+    return peer != nullptr && IsInEpoch(*peer) && IsReachedBy(peer->heartbeat);
   };
   return !has_epoch() &&
          std::all_of(members_.others().begin(), members_.others().end(), takes_part) &&
          CheckMembers().ok();
 }
 
-absl::Status PeerMarks::CheckVersions() const {
-  for (const Member* const member : members_.others()) {
-    const auto believed = believed_.find(member->node_id());
-    if (believed == believed_.end() || KnowsMarks(believed->second.protocol)) continue;
-    return base::WithReason(
-        absl::FailedPreconditionError(absl::StrCat(
-            member->endpoint, " runs a version without levels and tokens; upgrade it first")),
-        kReasonMemberOld);
-  }
-  return absl::OkStatus();
-}
-
 absl::Status PeerMarks::CheckMembers() const {
-  SLIP_RETURN_IF_ERROR(CheckVersions());
   std::map<NodeId, absl::string_view> names = {{node_id_, "this node"}};
   for (const Member& member : members_.all()) {
     if (member.is_self || member.node_id() == 0) continue;
@@ -272,11 +239,6 @@ bool PeerMarks::ReachesVoter() const {
                      [this](const Member* member) {
                        return member->role == MemberRole::kVoter && Find(*member) != nullptr;
                      });
-}
-
-bool PeerMarks::IsWithoutMarks(const Member& member) const {
-  const auto believed = believed_.find(member.node_id());
-  return believed != believed_.end() && !KnowsMarks(believed->second.protocol);
 }
 
 bool PeerMarks::IsSeen(NodeId node_id) const {

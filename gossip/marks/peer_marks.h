@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/types/optional.h"
 #include "base/lsn.h"
 #include "base/version.h"
 #include "gossip/marks/heartbeat.h"
@@ -62,7 +61,7 @@ class PeerMarks {
   void set_quorum_rule(QuorumRule quorum_rule) { quorum_rule_ = std::move(quorum_rule); }
   // Takes a member's answer to the call numbered `call`; later calls have greater numbers.
   enum class Heard { kIgnored, kFirst, kAgain };
-  Heard OnHeartbeat(NodeId node_id, uint64_t call, const absl::optional<Heartbeat>& heartbeat);
+  Heard OnHeartbeat(NodeId node_id, uint64_t call, const Heartbeat& heartbeat);
   // A member has answered a push as `actor`. Returns false if that is not its known actor.
   bool OnMark(NodeId node_id, base::ActorId actor, const base::Version& mark, base::Lsn lsn);
   // The member has also synced `mark`, which OnMark has just taken.
@@ -70,18 +69,11 @@ class PeerMarks {
     present_.at(node_id).synced.Add(mark);
   }
 
-  // Returns the newest protocol that all members speak; none unless each has answered since this
-  // node started.
-  absl::optional<Protocol> CommonProtocol() const;
-  // The same of those members that have answered.
-  Protocol OldestProtocol() const;
   // Whether there is no epoch, and nothing keeps the members from founding the first.
   bool CanFound() const;
 
-  // FAILED_PRECONDITION (MEMBER_OLD) if a member has no marks.
-  absl::Status CheckVersions() const;
-  // Fails as CheckVersions, or with FAILED_PRECONDITION (MEMBERS_DIFFER) if two nodes have one id,
-  // or if members without an epoch disagree on who they are.
+  // FAILED_PRECONDITION (MEMBERS_DIFFER) if two nodes have one id, or if members without an epoch
+  // disagree on who they are.
   absl::Status CheckMembers() const;
   // Fails with QuorumRule::refusal, or as CheckMembers.
   absl::Status CheckSelf() const;
@@ -109,8 +101,6 @@ class PeerMarks {
   bool IsReachedBy(const Heartbeat& heartbeat) const;
   // Whether another voter is present.
   bool ReachesVoter() const;
-  // Whether `member` has answered as a version that sends no heartbeat.
-  bool IsWithoutMarks(const Member& member) const;
   bool is_joining() const { return quorum_rule_.is_joining; }
   // Whether some present member can call `node_id`.
   bool IsSeen(NodeId node_id) const;
@@ -135,12 +125,6 @@ class PeerMarks {
   const Peer* Find(const Member& member) const;
 
  private:
-  // The last answer of a member that was believed.
-  struct Believed {
-    uint64_t call = 0;
-    Protocol protocol = Protocol::kRoots;
-  };
-
   void Remember(const Heartbeat& heartbeat);
   bool NamesSameMembers(const Heartbeat& heartbeat) const;
   // Whether the voters call this process, and not a copy of it.
@@ -151,8 +135,8 @@ class PeerMarks {
   const Ledger& ledger_;
   QuorumRule quorum_rule_;
   std::map<NodeId, Peer> present_;
-  std::map<NodeId, Believed> believed_;   // Includes absent members.
-  std::map<NodeId, Sighting> sightings_;  // Includes absent members, and survives a restart.
+  std::map<NodeId, uint64_t> last_calls_;  // The latest that each has answered, even if absent.
+  std::map<NodeId, Sighting> sightings_;   // Includes absent members, and survives a restart.
 };
 
 }  // namespace slipstream::gossip

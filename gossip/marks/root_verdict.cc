@@ -26,11 +26,9 @@ absl::Status CheckMember(const RootAnswer& peer, const NodeSummary& own,
 
 // Whether the marks of the two say why their roots differ, if they do.
 bool MayBeTraffic(const RootAnswer& own, const RootAnswer& peer) {
-  if (!peer.heartbeat.has_value() || peer.heartbeat->needs_repair || own.heartbeat->needs_repair) {
-    return false;
-  }
-  const bool hold_the_same = peer.heartbeat->heads == own.heartbeat->heads &&
-                             peer.heartbeat->ahead.empty() && own.heartbeat->ahead.empty();
+  if (peer.heartbeat.needs_repair || own.heartbeat.needs_repair) return false;
+  const bool hold_the_same = peer.heartbeat.heads == own.heartbeat.heads &&
+                             peer.heartbeat.ahead.empty() && own.heartbeat.ahead.empty();
   return !hold_the_same || (!own.summary.settling && peer.summary.root == own.summary.root);
 }
 
@@ -38,15 +36,14 @@ bool MayBeTraffic(const RootAnswer& own, const RootAnswer& peer) {
 
 RootVerdict JudgeRoots(const RootAnswer& own, absl::Span<const RootAnswer> peers) {
   RootVerdict verdict{.is_converged = !own.summary.settling, .is_traffic = true};
-  std::vector<NamedHeartbeat> heartbeats = {{own.summary.name, *own.heartbeat, own.role}};
+  std::vector<NamedHeartbeat> heartbeats = {{own.summary.name, own.heartbeat, own.role}};
   for (const RootAnswer& peer : peers) {
     const bool is_member = verdict.errors.emplace_back(CheckMember(peer, own.summary, peers)).ok();
     if (!is_member || peer.summary.settling || peer.summary.root != own.summary.root) {
       verdict.is_converged = false;
     }
     if (!is_member || !MayBeTraffic(own, peer)) verdict.is_traffic = false;
-    if (peer.heartbeat.has_value())
-      heartbeats.push_back({peer.summary.name, *peer.heartbeat, peer.role});
+    if (peer.error.ok()) heartbeats.push_back({peer.summary.name, peer.heartbeat, peer.role});
   }
   if (verdict.is_converged) verdict.is_traffic = false;
   for (const NamedHeartbeat& each : heartbeats) {

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/types/optional.h"
 #include "absl/types/span.h"
 #include "gossip/contact.h"
 #include "gossip/marks/heartbeat.h"
@@ -21,7 +20,7 @@ struct RootAnswer {
   std::string endpoint = {};
   absl::Status error = {};  // If OK, the next two fields are set.
   NodeSummary summary = {};
-  absl::optional<Heartbeat> heartbeat = {};  // None: it runs a version without marks.
+  Heartbeat heartbeat = {};
   MemberRole role = MemberRole::kVoter;
 };
 
@@ -31,10 +30,10 @@ struct RootVerdict {
   bool is_converged = false;  // All members have answered with the same root.
   bool is_traffic = false;    // The roots differ, but writes in flight may explain that.
   Token held;                 // All that the members held when they answered.
-  std::string vote_problem;   // As WhyNotAllCount; empty if some heartbeat is missing.
+  std::string vote_problem;   // As WhyNotAllCount; empty unless all have answered.
 };
 
-// `own` has a heartbeat, and none of `peers` is that node.
+// None of `peers` is the node of `own`.
 RootVerdict JudgeRoots(const RootAnswer& own, absl::Span<const RootAnswer> peers);
 
 }  // namespace slipstream::gossip

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "gossip/contact.h"
-#include "gossip/marks/features.h"
 #include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
@@ -20,7 +19,7 @@ void Round::Review(absl::Time now, absl::Duration patience) {
     orphans_since_ = now;
   }
   covered_ = now - orphans_since_ >= patience ? orphans_ : Token();
-  if ((ledger_.votes() || !GivesVote()) && covered_.empty()) return;
+  if (covered_.empty()) return;
   ++number_;
   for (const auto& [node_id, actor] : actors_) owing_.insert(node_id);
 }
@@ -29,12 +28,6 @@ void Round::OnCaughtUp(NodeId node_id, uint64_t number) {
   if (number != number_ || PresentActors() != actors_) return;
   if (owing_.erase(node_id) == 0 || !owing_.empty()) return;
   ledger_.RaiseOver(covered_);
-  if (GivesVote()) ledger_.set_doubt(Doubt::kNone);
-}
-
-bool Round::GivesVote() const {
-  const absl::optional<Protocol> common = peer_marks_.CommonProtocol();
-  return !peer_marks_.has_epoch() && common.has_value() && !KnowsEpochs(*common);
 }
 
 Round::Actors Round::PresentActors() const {

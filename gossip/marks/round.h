@@ -1,7 +1,6 @@
 // Round: a catch-up from every other member. After it a node holds all that the cluster held when
 // the round began. So its marks may cover orphans, the writes whose own node can no longer vouch
-// for them. Until there is an epoch, a node that may have lost data also regains its vote by a
-// round. Why: docs/internals/replication.md.
+// for them. Why: docs/internals/replication.md.
 #ifndef SLIPSTREAM_GOSSIP_MARKS_ROUND_H_
 #define SLIPSTREAM_GOSSIP_MARKS_ROUND_H_
 
@@ -40,8 +39,6 @@ class Round {
   // Returns the actors of all other members; empty unless all are there and agree on who they are.
   Actors PresentActors() const;
   Token FindOrphans() const;
-  // Whether a round restores the vote. Members that all know epochs get theirs by founding one.
-  bool GivesVote() const;
 
   const PeerMarks& peer_marks_;
   Ledger& ledger_;

@@ -22,7 +22,7 @@ struct Troubles {
   bool has_disk_errors = false;  // Its device fails reads or background work.
   bool is_disk_nearly_full = false;
   bool has_future_versions = false;  // It takes no writes until its clock has reached them.
-  bool has_wrong_clock = false;      // Version 0.5.0 does not tell this.
+  bool has_wrong_clock = false;
   // When its certificate ends, in Unix milliseconds; 0 unless it is time to renew that.
   uint64_t certificate_ends_at_ms = 0;
 

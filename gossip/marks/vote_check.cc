@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "gossip/contact.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/told_conditions.h"
 
@@ -20,7 +19,6 @@ bool Doubts(const Heartbeat& heartbeat, uint64_t node_id) {
   });
 }
 
-// Of members that all run a version with epochs.
 std::string WhyNotOneEpoch(absl::Span<const NamedHeartbeat> members) {
   const EpochProgress& first = members[0].heartbeat.progress;
   for (const auto& [name, heartbeat, role] : members) {
@@ -77,10 +75,7 @@ std::string WhyNoneToSpare(absl::Span<const NamedHeartbeat> members, NearlyFull 
 std::string WhyNotAllCount(absl::Span<const NamedHeartbeat> members) {
   // Who is alone has nobody to catch up with.
   if (members.size() == 1) return "";
-  const bool have_epochs = std::all_of(members.begin(), members.end(), [](const auto& member) {
-    return KnowsEpochs(member.heartbeat.progress);
-  });
-  const bool has_epoch = have_epochs && members[0].heartbeat.progress.epoch != 0;
+  const bool has_epoch = members[0].heartbeat.progress.epoch != 0;
   if (has_epoch) {
     if (std::string why = WhyNotOneEpoch(members); !why.empty()) return why;
   }
@@ -104,8 +99,8 @@ std::string WhyNotAllCount(absl::Span<const NamedHeartbeat> members) {
     if ((has_epoch || member.heartbeat.votes) && !is_doubted) continue;
     return absl::StrCat(member.name, " has yet to catch up", has_epoch ? "" : " with every member");
   }
-  std::string why = have_epochs ? WhyNotOneEpoch(members) : "";
-  if (why.empty()) why = WhyNoneToSpare(members, NearlyFull::kCounts);
+  if (!has_epoch) return WhyNotOneEpoch(members);
+  const std::string why = WhyNoneToSpare(members, NearlyFull::kCounts);
   return why.empty() ? WhyNoneToSpare(members, NearlyFull::kMayFill) : why;
 }
 

@@ -4,19 +4,18 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "gossip/marks/features.h"
 #include "gtest/gtest.h"
 
 namespace slipstream::gossip {
 namespace {
 
-// n1, n2 and n3, which run a version without epochs, vote and reach each other.
-std::vector<NamedHeartbeat> Healthy() {
+// n1, n2 and n3, which vote and reach each other.
+std::vector<NamedHeartbeat> Healthy(uint64_t epoch = 1) {
   std::vector<NamedHeartbeat> members;
   for (uint64_t id = 1; id <= 3; ++id) {
     Heartbeat heartbeat{
         .node_id = id, .actor = base::ActorId{id}, .votes = true, .member_count = 3};
-    heartbeat.progress = ProgressWithoutEpochs();
+    heartbeat.progress = {.epoch = epoch, .is_ready = epoch != 0};
     for (uint64_t other = 1; other <= 3; ++other) {
       if (other == id) continue;
       heartbeat.others.push_back(
@@ -70,7 +69,8 @@ TEST(VoteCheckTest, LetsAVoterRestartIfNoMajorityWorksAnyway) {
 }
 
 TEST(VoteCheckTest, NamesWhoDoesNotVote) {
-  std::vector<NamedHeartbeat> members = Healthy();
+  std::vector<NamedHeartbeat> members = Healthy(/*epoch=*/0);
+  EXPECT_EQ(WhyNotAllCount(members), "n1 has no epoch yet");
   members[2].heartbeat.votes = false;
   EXPECT_EQ(WhyNotAllCount(members), "n3 has yet to catch up with every member");
 }
@@ -78,7 +78,7 @@ TEST(VoteCheckTest, NamesWhoDoesNotVote) {
 TEST(VoteCheckTest, NamesAnOldCopyThatOnlyAPeerHasNoticed) {
   std::vector<NamedHeartbeat> members = Healthy();
   members[0].heartbeat.others[0].is_rolled_back = true;
-  EXPECT_EQ(WhyNotAllCount(members), "n2 has yet to catch up with every member");
+  EXPECT_EQ(WhyNotAllCount(members), "n2 has yet to catch up");
 }
 
 TEST(VoteCheckTest, DoesNotTakeAnEarlierLifeForReached) {
@@ -88,7 +88,7 @@ TEST(VoteCheckTest, DoesNotTakeAnEarlierLifeForReached) {
 }
 
 TEST(VoteCheckTest, NamesWhoHasOtherMembers) {
-  std::vector<NamedHeartbeat> members = Healthy();
+  std::vector<NamedHeartbeat> members = Healthy(/*epoch=*/0);
   members[1].heartbeat.member_count = 2;
   EXPECT_EQ(WhyNotAllCount(members), "n2 has 2 members, not 3; give all the same --peers");
 }

@@ -16,7 +16,6 @@
 #include "absl/types/span.h"
 #include "base/status_macros.h"
 #include "gossip/contact.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/members/epoch.h"
 #include "gossip/node_check.h"
@@ -74,9 +73,6 @@ absl::Status Refuse(const Candidate& candidate, absl::string_view why) {
 
 absl::Status CheckCandidate(const Candidate& candidate, const Candidate& own) {
   SLIP_RETURN_IF_ERROR(CheckCluster(candidate.summary.cluster_name, own.summary.cluster_name));
-  if (!KnowsEpochs(candidate.progress)) {
-    return Refuse(candidate, "runs a version without epochs; upgrade it first");
-  }
   // With a peer it would take no writes.
   if (own.progress.is_alone && own.progress.troubles.has_future_versions) {
     return Refuse(candidate,
@@ -86,9 +82,6 @@ absl::Status CheckCandidate(const Candidate& candidate, const Candidate& own) {
   const EpochProgress& theirs = candidate.progress;
   // A node alone founds its first epoch with a lineage.
   const bool has_lineage = own.progress.tag != 0 || own.progress.epoch == 0;
-  if (has_lineage && !KnowsLineage(theirs)) {
-    return Refuse(candidate, "runs an older version than the members; upgrade it first");
-  }
   if (has_lineage && theirs.brings_keys) return absl::OkStatus();
   if (IsOfOtherCluster(theirs, own.progress)) {
     if (has_lineage && theirs.wants_no_vote) {
@@ -236,11 +229,11 @@ Epoch Forced(Epoch next, uint64_t cluster_id) {
   return next;
 }
 
-Epoch Tagged(const Epoch& present, Epoch next, uint64_t tag, Protocol common) {
+Epoch Tagged(const Epoch& present, Epoch next, uint64_t tag, Settled settled) {
   // Another proposer has made it, and a voter has accepted it.
   if (next.tag != present.tag) return next;
   const bool has_changed = present.number != 0 && next.seats != present.seats;
-  if (present.has_lineage() ? has_changed : !has_changed && KnowsLineage(common)) {
+  if (present.has_lineage() ? has_changed : !has_changed && settled == Settled::kYes) {
     next.tag = tag;
     if (present.number != 0)
       AppendBounded({present.tag, present.number}, kAncestorsMax, next.ancestors);

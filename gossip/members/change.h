@@ -65,9 +65,12 @@ absl::StatusOr<Epoch> Replaced(const Epoch& present, const Seat& seat, const Can
 // Makes an epoch of `next` that needs no majority of the one before, under a new `cluster_id`.
 Epoch Forced(Epoch next, uint64_t cluster_id);
 
+// Whether all members that answer are ready, so that none has yet to merge its keys.
+enum class Settled { kNo, kYes };
+
 // The last step in making `next`: gives it `tag`, which is random and not 0, if a seat has changed.
-// A lineage begins only if all members know lineages, and the epoch brings no further member.
-Epoch Tagged(const Epoch& present, Epoch next, uint64_t tag, Protocol common);
+// A lineage begins only if the members are settled, and the epoch brings no further member.
+Epoch Tagged(const Epoch& present, Epoch next, uint64_t tag, Settled settled);
 
 // FAILED_PRECONDITION if the voters change, and no majority of the new ones is among `ready`.
 absl::Status CheckVoters(const Epoch& present, const Epoch& next, const std::set<NodeId>& ready);

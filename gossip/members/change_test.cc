@@ -10,7 +10,6 @@
 #include "base/version.h"
 #include "gmock/gmock.h"
 #include "gossip/contact.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/members/epoch.h"
 #include "gossip/node_summary.h"
@@ -131,9 +130,6 @@ TEST(CandidateTest, IsRefusedWithWhatToDo) {
   EXPECT_THAT(CheckCandidate(Node(2, {.cluster_id = 8, .epoch = 1}), own),
               IsRefused("another cluster"));
   EXPECT_THAT(CheckCandidate(Node(2, {.floor = {{.hlc = 51}}}), own), IsRefused("start-over"));
-  Candidate old = Node(2);
-  old.progress = ProgressWithoutEpochs();
-  EXPECT_THAT(CheckCandidate(old, own), IsRefused("upgrade it"));
 }
 
 TEST(CandidateTest, OfTwoLoneNodesTheOneYieldsThatHasForgottenLess) {

@@ -21,7 +21,7 @@ Candidate Node(NodeId node_id, EpochProgress progress = {}) {
 class EntryTest : public testing::Test {
  protected:
   Epoch Next(const Epoch& present, Epoch next) {
-    return Tagged(present, std::move(next), ++last_tag_, Protocol::kLineage);
+    return Tagged(present, std::move(next), ++last_tag_, Settled::kYes);
   }
   Epoch With(const Epoch& present, const Candidate& node, MemberRole role = MemberRole::kVoter) {
     return Next(present, Added(present, node, role).value());
@@ -142,11 +142,11 @@ TEST_F(EntryTest, ANonVoterThatHasForcedItsWayOnStopsNoVoter) {
             Entry::kNone);
 }
 
-TEST_F(EntryTest, ALineageBeginsOnlyWhenAllMembersCanReadIt) {
-  const Epoch old = Tagged({}, Founded(7, {Node(1), Node(2)}), 5, Protocol::kEpochs);
+TEST_F(EntryTest, AnEpochWithoutALineageGetsOneWhenItsMembersAreSettled) {
+  const Epoch old = Tagged({}, Founded(7, {Node(1), Node(2)}), 5, Settled::kNo);
   EXPECT_FALSE(old.has_lineage());
   EXPECT_TRUE(UnpackEpoch(PackEpoch(old)).value() == old);
-  EXPECT_FALSE(With(old, Node(3)).has_lineage()) << "nobody knows yet what the new member runs";
+  EXPECT_FALSE(With(old, Node(3)).has_lineage()) << "the new member may have to merge";
   const Epoch upgraded = Next(old, Following(old));
   EXPECT_TRUE(upgraded.has_lineage());
   EXPECT_EQ(Judge(upgraded, old, Past::kAmongOthers), Entry::kFollow);

@@ -82,7 +82,7 @@ struct Epoch {
 
   std::set<SeatId> Voters() const;
   std::set<SeatId> EarlierVoters() const;
-  // Whether all members have run a version with lineages. Earlier ones cannot read such an epoch.
+  // False for an epoch that version 0.3.0 has stored, and for its successors until a tag is drawn.
   bool has_lineage() const { return tag != 0; }
   // Whether `node_id` has the only seat.
   bool IsOnlyOf(NodeId node_id) const { return seats.size() == 1 && seats[0].node_id == node_id; }

@@ -9,7 +9,6 @@
 #include "absl/strings/string_view.h"
 #include "base/error_reason.h"
 #include "gossip/contact.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/vote_check.h"
 #include "gossip/peer_table.h"
@@ -28,23 +27,14 @@ SerialRoute RouteWithoutEpoch(const Outlook& outlook) {
     return {.kind = SerialRoute::Kind::kCandidate, .next = outlook.own.summary.node_id};
   }
   for (const Member* const member : peer_marks.members().others()) {
-    const PeerMarks::Peer* const peer = peer_marks.Find(*member);
-    if (peer == nullptr) {
-      return Unreachable(absl::StrCat("takes an epoch, and the first one takes every member: ",
-                                      member->endpoint, " is not reachable"));
-    }
-    if (KnowsEpochs(peer->heartbeat.progress)) continue;
-    return {.refusal = base::WithReason(
-                absl::FailedPreconditionError(absl::StrCat(
-                    member->endpoint, " runs a version without level serial; upgrade it first")),
-                kReasonMemberOld)};
+    if (peer_marks.Find(*member) != nullptr) continue;
+    return Unreachable(absl::StrCat("takes an epoch, and the first one takes every member: ",
+                                    member->endpoint, " is not reachable"));
   }
   return {.kind = SerialRoute::Kind::kFounding};
 }
 
-bool SaysItCanLead(const PeerMarks::Peer& peer) {
-  return KnowsEpochs(peer.heartbeat.progress) && !peer.heartbeat.progress.cannot_lead;
-}
+bool SaysItCanLead(const PeerMarks::Peer& peer) { return !peer.heartbeat.progress.cannot_lead; }
 
 // Returns the leader if this node reaches it, or else a voter that does; 0 if it has no majority.
 NodeId FindWayToLeader(const Outlook& outlook) {
@@ -63,9 +53,7 @@ NodeId FindWayToLeader(const Outlook& outlook) {
   for (const Seat& seat : outlook.epoch.seats) {
     const PeerMarks::Peer* const peer = peer_marks.Find(seat.node_id);
     // It need not be ready: just after an election few are, and the new leader would be deposed.
-    if (seat.role != MemberRole::kVoter || peer == nullptr ||
-        !KnowsEpochs(peer->heartbeat.progress))
-      continue;
+    if (seat.role != MemberRole::kVoter || peer == nullptr) continue;
     if (peer_marks.IsInEpoch(*peer) && peer->heartbeat.progress.rejects_leader) return 0;
     if (Reaches(peer->heartbeat, leader.actor)) relays.insert(seat.node_id);
   }
@@ -107,9 +95,7 @@ bool CanLead(const EpochProgress& own, const PeerMarks& peer_marks) {
   if (!peer_marks.is_voter() || own.is_recovering || own.is_stale) return false;
   size_t count = 1;
   for (const Member* const member : peer_marks.members().others()) {
-    const PeerMarks::Peer* const peer = peer_marks.Find(*member);
-    if (member->role != MemberRole::kVoter || peer == nullptr) continue;
-    if (KnowsEpochs(peer->heartbeat.progress)) ++count;
+    if (member->role == MemberRole::kVoter && peer_marks.Find(*member) != nullptr) ++count;
   }
   return 2 * count > peer_marks.voter_count();
 }

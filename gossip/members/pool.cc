@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "absl/types/optional.h"
-#include "gossip/marks/features.h"
 #include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
@@ -19,8 +18,7 @@ absl::optional<std::vector<NodeId>> Pool::FromStaleVoters(base::Hlc floor) {
     } else if (IsSeated(member->role)) {
       // A sound non-voter is about to be the source of a full repair.
       const PeerMarks::Peer* const peer = peer_marks_.Find(*member);
-      const bool is_sound = peer != nullptr && KnowsEpochs(peer->heartbeat.progress) &&
-                            !peer->heartbeat.progress.is_stale;
+      const bool is_sound = peer != nullptr && !peer->heartbeat.progress.is_stale;
       if (is_sound || member->state == PeerState::kUnknown) return absl::nullopt;
     }
   }
@@ -31,8 +29,7 @@ absl::optional<std::vector<NodeId>> Pool::FromAllMembers(base::Hlc floor) {
   // A member without the flag stands for all, so non-voters need not reach each other.
   for (const Member* const member : peer_marks_.members().others()) {
     const Heartbeat* const theirs = HeartbeatAt(*member, floor);
-    if (theirs != nullptr && theirs->progress.is_ready && !theirs->progress.is_pooled &&
-        KnowsLineage(theirs->progress))
+    if (theirs != nullptr && theirs->progress.is_ready && !theirs->progress.is_pooled)
       return Missing({{theirs->node_id, theirs->actor}});
   }
   actors_.clear();  // So a fetch from a member that has the flag never stands for all.

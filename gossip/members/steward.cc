@@ -17,7 +17,6 @@
 #include "base/status_macros.h"
 #include "gossip/contact.h"
 #include "gossip/marks/disk_state.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/members/address_book.h"
@@ -111,9 +110,9 @@ std::set<SeatId> Unwanted(const Outlook& outlook) {
   return unwanted;
 }
 
-// Begins the lineage once all members know lineages.
+// Begins the lineage of an epoch that was stored without one.
 absl::optional<Epoch> Upgrade(const Outlook& outlook) {
-  if (outlook.epoch.has_lineage() || !KnowsLineage(SettledProtocol(outlook))) return absl::nullopt;
+  if (outlook.epoch.has_lineage() || SettledOf(outlook) == Settled::kNo) return absl::nullopt;
   return Following(outlook.epoch);
 }
 
@@ -253,10 +252,10 @@ absl::optional<Candidate> Outlook::Holder(const Seat& seat) const {
   return absl::nullopt;
 }
 
-Protocol SettledProtocol(const Outlook& outlook) {
+Settled SettledOf(const Outlook& outlook) {
   // A node that is being added may yet have to merge, by the rules without a lineage.
-  if (outlook.epoch.number != 0 && outlook.Ready() != outlook.Reachable()) return Protocol::kRoots;
-  return outlook.peer_marks.CommonProtocol().value_or(Protocol::kRoots);
+  const bool may_merge = outlook.epoch.number != 0 && outlook.Ready() != outlook.Reachable();
+  return may_merge ? Settled::kNo : Settled::kYes;
 }
 
 const Seat* FindInheritance(const Candidate& applicant, const Outlook& outlook) {

@@ -41,8 +41,8 @@ struct Outlook {
   bool wants_to_lead = false;  // Serial calls wait here for its election.
 };
 
-// Returns what the next epoch may ask of all members.
-Protocol SettledProtocol(const Outlook& outlook);
+// Returns whether the next epoch may begin a lineage.
+Settled SettledOf(const Outlook& outlook);
 
 // Returns the one silent seat whose machine `applicant` is, installed anew; else null.
 const Seat* FindInheritance(const Candidate& applicant, const Outlook& outlook);

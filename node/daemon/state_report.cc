@@ -20,11 +20,13 @@ namespace slipstream::node {
 namespace {
 
 // The conditions of a member's presence.
-enum Presence : int { kNotHeardOf, kAnswers, kSilent, kLeftOut };
+enum Presence : int { kNotHeardOf, kAnswers, kSilent, kUnreadable, kLeftOut };
 
 Presence PresenceOf(const MemberState& state) {
   if (state.self) return kNotHeardOf;
   if (state.reachable) return kAnswers;
+  // This is news also of a member that was silent: it may have come back as too old a version.
+  if (absl::IsInvalidArgument(state.error)) return kUnreadable;
   // What its nature forbids, not the network: see gossip::PeerState.
   return absl::IsFailedPrecondition(state.error) ? kLeftOut : kSilent;
 }
@@ -109,6 +111,7 @@ void StateReport::LookAtPresence(const MemberState& state, absl::Duration now, M
                         state.endpoint});
       return;
     case kSilent:
+    case kUnreadable:
       events.push_back({LogLevel::kWarning, "member_down",
                         absl::StrCat(name, " does not answer: ", why), state.endpoint});
       return;

@@ -55,6 +55,16 @@ TEST_F(StateReportTest, TellsOfAMissingVoteUnlessItComesAtOnce) {
   EXPECT_THAT(Look({.was_rolled_back = true}), IsEmpty());
 }
 
+TEST_F(StateReportTest, TellsWhyASilentMemberThatIsBackIsNotUnderstood) {
+  LookAt(Up());
+  MemberState member = Down();
+  LookAt(member);
+  now_ += kLater;
+  member.error = absl::InvalidArgumentError("it is too old");
+  EXPECT_THAT(LookAt(member), ElementsAre("member_down: n2 (b:1) does not answer: it is too old"));
+  EXPECT_THAT(LookAt(member), IsEmpty());
+}
+
 TEST_F(StateReportTest, TellsInOneLineHowManyRestoredKeysAreGone) {
   NodeState state{.restored = RestoredFile()};
   for (const uint64_t count : {0, 0, 100, 500}) {

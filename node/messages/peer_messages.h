@@ -38,9 +38,9 @@ using gossip::NodeSummary;
 
 // Who calls a peer: what a node's transport says with each call, whatever its kind.
 struct PeerCaller {
-  uint64_t node_id = 0;      // 0 if the caller sends none.
+  uint64_t node_id = 0;      // 0, which no member has, if the caller does not say.
   std::string cluster_name;  // Empty: its cluster has no name.
-  // The call's scope; none if the caller only inspects, or runs a version without epochs.
+  // The call's scope; none if the caller only inspects.
   absl::optional<Scope> scope = {};
 };
 
@@ -55,7 +55,7 @@ struct ExchangeRootsRequest {
 };
 struct ExchangeRootsResponse {
   NodeSummary responder;
-  absl::optional<gossip::Heartbeat> heartbeat = {};  // None: it runs a version without marks.
+  gossip::Heartbeat heartbeat = {};
 };
 
 struct FetchRecordsRequest {
@@ -75,7 +75,7 @@ struct PushRecordsRequest {
 struct PushRecordsResponse {
   uint64_t applied_count = 0;
   uint64_t held_back_count = 0;
-  base::ActorId actor = base::ActorId{0};  // The responder's actor; 0 if not sent.
+  base::ActorId actor = base::ActorId{0};  // The responder's actor.
   base::Hlc mark = 0;                      // Its mark for the actor of the stretch.
   storage::Lsn lsn = 0;                    // As Heartbeat::lsn.
   std::vector<gossip::Superseded> superseded = {};
@@ -103,7 +103,7 @@ struct ListChangesResponse {
   gossip::Marks marks;
   ChangePage page;
   bool is_partial = false;  // Keys in quarantine may be missing.
-  // The next three fields are likewise on the first page only; 0 if not sent.
+  // The next three fields are likewise on the first page only.
   Stamp stamp = 0;
   base::Hlc closed = 0;  // Only a node that is ready tells it.
   base::Hlc stable = 0;
@@ -157,7 +157,7 @@ struct ConfirmRequest {
 };
 struct ConfirmResponse {
   base::ActorId actor = base::ActorId{0};  // The responder's actor.
-  // One for each key_id; empty if the node cannot tell them all, or runs version 0.3.0.
+  // One for each key_id; empty if the node cannot tell them all.
   std::vector<base::Version> versions = {};
 };
 

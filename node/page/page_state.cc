@@ -8,7 +8,6 @@
 #include <fstream>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -77,8 +76,6 @@ const char* PhaseName(MemberPhase phase) {
       return "recovering";
     case MemberPhase::kStale:
       return "stale";
-    case MemberPhase::kOld:
-      return "old";
     case MemberPhase::kUnknown:
       break;
   }
@@ -128,11 +125,8 @@ std::vector<std::string> Problems(const Serving& serving, const ClusterView& clu
   std::vector<std::string> problems;
   const NodeConditions found = serving.conditions->Look();
   for (const gossip::Condition& each : found.own.conditions) {
+    if (TraitsOf(each.kind).urgency != gossip::ConditionTraits::Urgency::kTask) continue;
     std::string text = Describe(each);
-    if (TraitsOf(each.kind).urgency != gossip::ConditionTraits::Urgency::kTask ||
-        absl::c_linear_search(cluster.epoch.problems, text)) {
-      continue;
-    }
     text[0] = absl::ascii_toupper(text[0]);
     problems.push_back(std::move(text));
   }

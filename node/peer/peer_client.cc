@@ -277,9 +277,9 @@ void PeerClient::Push(const PeerCall& call, const std::shared_ptr<PeerConnection
                   const absl::StatusOr<grpc::ByteBuffer>& answer) mutable {
     if (answer.ok()) return ReplyWith(envelope, request.size(), *answer);
     const WireBytes bytes{.request = request.size()};
-    envelope.may_be_repeated = absl::IsUnimplemented(answer.status());
-    if (!envelope.may_be_repeated && answer.status() != absl::UnavailableError(kCauseLost))
+    if (answer.status() != absl::UnavailableError(kCauseLost))
       return envelope.reply(answer.status(), bytes);
+    envelope.may_be_repeated = false;
     const auto next = ConnectionTo(envelope.endpoint, envelope.lane);
     if (!next.ok()) return envelope.reply(next.status(), bytes);
     Start(new PendingCall(this, std::move(envelope), request), **next);

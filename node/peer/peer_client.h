@@ -98,7 +98,7 @@ class PeerClient final : public PeerTransport {
   // Runs `use` under the lock, unless `endpoint` is no contact's.
   void UseSpeed(absl::string_view endpoint, absl::FunctionRef<void(LinkSpeed&)> use)
       ABSL_LOCKS_EXCLUDED(mutex_);
-  // Sends a push on a stream. A single call follows if that is lost, or the peer knows none.
+  // Sends a push on a stream. A single call follows if that is lost.
   void Push(const PeerCall& call, const std::shared_ptr<PeerConnection>& connection, Reply reply)
       ABSL_LOCKS_EXCLUDED(mutex_);
   // Returns the own connection; UNAVAILABLE if the endpoint is no contact's, or no address. If the

@@ -26,6 +26,7 @@
 #include "base/check.h"
 #include "base/key_id.h"
 #include "base/testing/status_matchers.h"
+#include "gmock/gmock.h"
 #include "grpcpp/generic/async_generic_service.h"
 #include "grpcpp/security/credentials.h"
 #include "grpcpp/security/server_credentials.h"
@@ -301,8 +302,9 @@ TEST_F(PeerClientTest, APeerRefusesAScopeThatIsNone) {
   SetTestDeadline(context);
   context.AddMetadata("slipstream-scope", "no/scope");
   v1::FetchRecordsResponse response;
-  EXPECT_EQ(peer_.peer().FetchRecords(&context, {}, &response).error_code(),
-            grpc::INVALID_ARGUMENT);
+  const grpc::Status status = peer_.peer().FetchRecords(&context, {}, &response);
+  EXPECT_EQ(status.error_code(), grpc::INVALID_ARGUMENT);
+  EXPECT_THAT(status.error_message(), ::testing::HasSubstr("slipstream-scope"));
 }
 
 // A peer that can end its connection as an old one ends, but with the last answer lost. For one

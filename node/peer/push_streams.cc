@@ -158,11 +158,10 @@ absl::Status PushStreams::TrySend(const std::string& endpoint,
                                   const std::shared_ptr<PeerConnection>& connection, Push& push) {
   absl::ReleasableMutexLock lock(&mutex_);
   if (stopping_) return absl::CancelledError("this node stops");
-  Peer& peer = peers_[endpoint];
-  if (SteadyNow() < peer.retry_at) return absl::UnimplementedError("");
-  if (peer.stream != nullptr && peer.stream->Take(connection.get(), push)) return absl::OkStatus();
+  Outgoing*& newest = newest_[endpoint];
+  if (newest != nullptr && newest->Take(connection.get(), push)) return absl::OkStatus();
   auto* const stream = new Outgoing(this, endpoint, connection, std::move(push));
-  peer.stream = stream;
+  newest = stream;
   streams_.insert(stream);
   changed_.Notify();
   lock.Release();
@@ -175,11 +174,8 @@ void PushStreams::Remove(Outgoing* stream, const absl::Status& error) {
     absl::MutexLock lock(&mutex_);
     streams_.erase(stream);
     ++ending_count_;
-    if (const auto found = peers_.find(stream->endpoint()); found != peers_.end()) {
-      Peer& peer = found->second;
-      if (peer.stream == stream) peer.stream = nullptr;
-      if (absl::IsUnimplemented(error)) peer.retry_at = SteadyNow() + kPushStreamRetryTime;
-    }
+    const auto found = newest_.find(stream->endpoint());
+    if (found != newest_.end() && found->second == stream) newest_.erase(found);
   }
   for (Push& push : stream->TakeUnanswered()) push.done(error);
   delete stream;  // With its share in the channel, which must not outlive this object.
@@ -189,7 +185,7 @@ void PushStreams::Remove(Outgoing* stream, const absl::Status& error) {
 
 void PushStreams::Keep(absl::FunctionRef<bool(const std::string&)> is_wanted) {
   absl::MutexLock lock(&mutex_);
-  absl::erase_if(peers_, [is_wanted](const auto& each) { return !is_wanted(each.first); });
+  absl::erase_if(newest_, [is_wanted](const auto& each) { return !is_wanted(each.first); });
   for (Outgoing* const stream : streams_) {
     if (!is_wanted(stream->endpoint())) stream->Cancel();
   }

@@ -31,8 +31,6 @@ namespace slipstream::node {
 inline constexpr absl::Duration kPushStreamTime = absl::Minutes(1);
 inline constexpr absl::Duration kPushStreamIdleTime = absl::Seconds(2);
 inline constexpr absl::Duration kPushWatchPeriod = absl::Milliseconds(250);
-// A peer whose version knows no such stream is asked again after this time.
-inline constexpr absl::Duration kPushStreamRetryTime = absl::Minutes(1);
 
 // Thread-safe.
 class PushStreams {
@@ -42,7 +40,6 @@ class PushStreams {
     PeerCaller caller;
     absl::Duration timeout;  // It may be exceeded by kPushWatchPeriod.
     // Runs once, on any thread: with the response, or with the error that has ended the stream.
-    // That is UNIMPLEMENTED if the peer takes only single calls.
     absl::AnyInvocable<void(absl::StatusOr<grpc::ByteBuffer>)> done;
   };
 
@@ -63,11 +60,6 @@ class PushStreams {
  private:
   class Outgoing;
 
-  struct Peer {
-    Outgoing* stream = nullptr;                           // The newest, until gRPC is done with it.
-    absl::Duration retry_at = -absl::InfiniteDuration();  // By the steady clock.
-  };
-
   // Takes `push` over, unless it returns an error.
   absl::Status TrySend(const std::string& endpoint,
                        const std::shared_ptr<PeerConnection>& connection, Push& push)
@@ -83,7 +75,8 @@ class PushStreams {
   }
 
   absl::Mutex mutex_;  // Taken before that of a stream.
-  absl::flat_hash_map<std::string, Peer> peers_ ABSL_GUARDED_BY(mutex_);  // By endpoint.
+  // The newest stream to each endpoint, until gRPC is done with it.
+  absl::flat_hash_map<std::string, Outgoing*> newest_ ABSL_GUARDED_BY(mutex_);
   absl::flat_hash_set<Outgoing*> streams_ ABSL_GUARDED_BY(mutex_);
   size_t ending_count_ ABSL_GUARDED_BY(mutex_) = 0;  // Streams that are being destroyed.
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;

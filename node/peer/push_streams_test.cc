@@ -20,6 +20,7 @@
 #include "node/testing/test_server.h"
 #include "node/threads/real_clock.h"
 #include "node/tls/testing/test_authority.h"
+#include "node/wire/wire.h"
 
 namespace slipstream::node {
 namespace {
@@ -63,10 +64,17 @@ class PushStreamsTest : public ::testing::Test {
   absl::optional<PeerClient> client_;
 };
 
+// Protobuf keeps the checksum as an unknown field, which comes first where there is no other.
+v1::PushRecordsResponse EmptyResponse() {
+  v1::PushRecordsResponse response;
+  EXPECT_TRUE(response.ParseFromString(EncodeResponse(PushRecordsResponse())));
+  return response;
+}
+
 // A peer that answers single pushes, and does with streams as it is told.
 class ScriptedPeer final : public v1::PeerService::Service {
  public:
-  enum class Streams { kAnswered, kUnknown, kIgnored, kClosed };
+  enum class Streams { kAnswered, kIgnored, kClosed };
 
   explicit ScriptedPeer(Streams streams) : streams_(streams) {
     server_ = grpc::ServerBuilder()
@@ -79,17 +87,17 @@ class ScriptedPeer final : public v1::PeerService::Service {
   std::string address() const { return absl::StrCat("127.0.0.1:", port_); }
 
   grpc::Status PushRecords(grpc::ServerContext*, const v1::PushRecordsRequest*,
-                           v1::PushRecordsResponse*) override {
+                           v1::PushRecordsResponse* response) override {
     ++single_count;
+    *response = EmptyResponse();
     return grpc::Status::OK;
   }
   grpc::Status PushStream(
       grpc::ServerContext*,
       grpc::ServerReaderWriter<v1::PushRecordsResponse, v1::PushRecordsRequest>* stream) override {
     ++stream_count;
-    if (streams_ == Streams::kUnknown) return {grpc::UNIMPLEMENTED, ""};
     for (v1::PushRecordsRequest request; stream->Read(&request) && streams_ != Streams::kClosed;) {
-      if (streams_ == Streams::kAnswered) stream->Write({});
+      if (streams_ == Streams::kAnswered) stream->Write(EmptyResponse());
     }
     if (stream_count == 1 && streams_ == Streams::kAnswered) first_stream_ended.Notify();
     return streams_ == Streams::kIgnored ? grpc::Status(grpc::DEADLINE_EXCEEDED, "")
@@ -126,14 +134,6 @@ TEST_F(PushStreamsTest, PushesShareAStreamUntilItIsIdle) {
   EXPECT_OK(Send().get());
   EXPECT_EQ(peer.stream_count, 2);
   EXPECT_EQ(peer.single_count, 0);
-}
-
-TEST_F(PushStreamsTest, APeerThatKnowsNoStreamIsAskedOnceAndGetsSingleCalls) {
-  ScriptedPeer peer(ScriptedPeer::Streams::kUnknown);
-  Connect(peer.address());
-  for (int i = 0; i < 3; ++i) EXPECT_OK(Send().get());
-  EXPECT_EQ(peer.stream_count, 1);
-  EXPECT_EQ(peer.single_count, 3);
 }
 
 TEST_F(PushStreamsTest, APushWhoseStreamIsLostIsRepeated) {

@@ -44,7 +44,7 @@ struct Command {
   bool must_exist = false;                  // Whether an increment refuses an absent key.
   std::vector<Condition> conditions = {};   // For a put, a delete or a compare.
 
-  // For a put, beside `ttl` and before it. A leader older than 0.4.0 goes by `ttl`.
+  // For a put, beside `ttl` and before it.
   uint64_t expires_at_ms = 0;
   // Who waits for it on this node, and must outlive it; null: nobody can leave. It does not travel.
   const storage::Caller* caller = nullptr;

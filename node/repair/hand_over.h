@@ -1,6 +1,6 @@
 // HandOver: sends the peer the records that an audit has found to be newer here. A peer that cannot
-// call this node, or has no marks, gets them in no other way. It has no transport: its owner sends
-// the requests and brings the answers, one at a time.
+// call this node gets them in no other way. It has no transport: its owner sends the requests and
+// brings the answers, one at a time.
 #ifndef SLIPSTREAM_NODE_REPAIR_HAND_OVER_H_
 #define SLIPSTREAM_NODE_REPAIR_HAND_OVER_H_
 

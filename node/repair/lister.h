@@ -71,7 +71,7 @@ class Lister {
   bool is_done() const { return !next_.has_value(); }
   bool has_descended() const { return has_descended_; }
   bool is_sampling() const { return !is_done() && listed_count_ < sample_count(); }
-  // Whether a descent can shorten the list: the peer's version knows how.
+  // Whether a descent can shorten the list: the first page has named its stamp.
   bool takes_descent() const { return stamp_ != 0; }
   // Whether the sample shows that a descent is possible and cheaper than the list.
   bool PrefersDescent() const;

@@ -66,7 +66,6 @@ struct ClusterView {
   std::string awaited;               // As Arrival::awaited.
 
   Voters voters;
-  absl::Status versions;  // As PeerMarks::CheckVersions.
   std::array<absl::Status, 4> levels;
   // This node or a peer has just appeared, so a level that Check refuses may soon be available.
   bool is_forming = true;
@@ -84,9 +83,6 @@ struct ClusterView {
   std::vector<gossip::NodeId> repairs_with;
   gossip::Duties relieved = {};  // As gossip::FindRelief.
   ReadSources read_sources = {};
-  // As PeerMarks::CommonProtocol and OldestProtocol.
-  absl::optional<gossip::Protocol> common_protocol = {};
-  gossip::Protocol oldest_protocol = gossip::EpochProgress().protocol;
 };
 
 // Thread-safe.

@@ -8,7 +8,6 @@
 
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/members/phase.h"
 #include "node/files/members_file.h"
@@ -66,7 +65,7 @@ bool ContactKeeper::NeedsBackChannel(const gossip::Contact& contact, absl::Time 
   const gossip::Member* const member = state_.members().At(contact.endpoint);
   const gossip::PeerMarks::Peer* const peer =
       member == nullptr ? nullptr : state_.peer_marks.Find(*member);
-  if (peer == nullptr || contact.seat == 0 || !KnowsEpochs(peer->heartbeat.progress)) {
+  if (peer == nullptr || contact.seat == 0) {
     unreached_since_.erase(contact.endpoint);
     return false;
   }

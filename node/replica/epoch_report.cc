@@ -11,7 +11,6 @@
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "gossip/contact.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/members/change.h"
@@ -30,8 +29,6 @@ namespace {
 
 MemberPhase PhaseOf(const gossip::EpochProgress& progress, const gossip::Epoch& epoch) {
   if (epoch.number == 0) return MemberPhase::kUnknown;
-  if (epoch.has_lineage() ? !KnowsLineage(progress) : !KnowsEpochs(progress))
-    return MemberPhase::kOld;
   if (progress.is_recovering || progress.epoch == 0) return MemberPhase::kRecovering;
   if (progress.is_stale) return MemberPhase::kStale;
   // This node may be the one that lags, and stays behind for as long as its disk is full.

@@ -16,7 +16,7 @@
 namespace slipstream::node {
 
 // As MemberPhase in admin.proto.
-enum class MemberPhase { kUnknown, kReady, kTransferring, kRecovering, kStale, kOld };
+enum class MemberPhase { kUnknown, kReady, kTransferring, kRecovering, kStale };
 
 struct FloorHolder {
   std::string name;

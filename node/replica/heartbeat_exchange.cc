@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/version.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/marks/told_conditions.h"
@@ -119,17 +118,15 @@ void HeartbeatExchange::OnMembersChanged() {
 }
 
 void HeartbeatExchange::OnHeartbeat(gossip::NodeId node_id, CallId call_id,
-                                    absl::optional<gossip::Heartbeat> heartbeat, const Moment& at) {
+                                    gossip::Heartbeat heartbeat, const Moment& at) {
   const absl::Time now = at.now;
   state_.has_changed = true;
-  if (heartbeat.has_value()) {
-    for (const base::Version& head : heartbeat->heads) NoteVersion(node_id, head, at.wall, state_);
-    Link& link = links_.try_emplace(node_id, &state_.calls).first->second;
-    if (link.stuck.Observe(heartbeat->busy_step, now)) heartbeat->progress.cannot_lead = true;
-  }
+  for (const base::Version& head : heartbeat.heads) NoteVersion(node_id, head, at.wall, state_);
+  Link& link = links_.try_emplace(node_id, &state_.calls).first->second;
+  if (link.stuck.Observe(heartbeat.busy_step, now)) heartbeat.progress.cannot_lead = true;
   // So the loss of a member, or its return, spreads faster than each node's own turns come.
-  if (heartbeat.has_value() && state_.gossiper.turn_count() > 1) {
-    for (const gossip::Member* const member : state_.peer_marks.SeenOtherwise(*heartbeat)) {
+  if (state_.gossiper.turn_count() > 1) {
+    for (const gossip::Member* const member : state_.peer_marks.SeenOtherwise(heartbeat)) {
       state_.gossiper.HurryExchange(*member, now);
     }
   }
@@ -137,16 +134,15 @@ void HeartbeatExchange::OnHeartbeat(gossip::NodeId node_id, CallId call_id,
   if (heard == gossip::PeerMarks::Heard::kIgnored) return;
   // A floor above this node's stable mark may stand for own writes that the peer never got. And
   // a non-voter may be cut off, removed and made to discard together with this node.
-  if (heartbeat->heads.floor() <= state_.store.ledger().stable() &&
+  if (heartbeat.heads.floor() <= state_.store.ledger().stable() &&
       state_.members().Find(node_id)->role == gossip::MemberRole::kVoter) {
-    state_.store.floors().NoteConfirmed(heartbeat->heads.Of(state_.store.engine().actor()));
+    state_.store.floors().NoteConfirmed(heartbeat.heads.Of(state_.store.engine().actor()));
   }
-  if (KnowsEpochs(heartbeat->progress))
-    epochs_.OnTold(*state_.members().Find(node_id), heartbeat->progress);
+  epochs_.OnTold(*state_.members().Find(node_id), heartbeat.progress);
   if (heard == gossip::PeerMarks::Heard::kFirst) {
     state_.last_meeting = now;
-    state_.plan.OnMet(node_id, heartbeat->heads);
-    state_.arrival.OnMet(node_id, heartbeat->heads);
+    state_.plan.OnMet(node_id, heartbeat.heads);
+    state_.arrival.OnMet(node_id, heartbeat.heads);
     Ask(node_id).has_news = true;
   }
   // Among few members, the peer's own next exchange tells it as soon.
@@ -155,7 +151,7 @@ void HeartbeatExchange::OnHeartbeat(gossip::NodeId node_id, CallId call_id,
   // for the answer to the one before it.
   const absl::Duration patience =
       state_.gossiper.cycle() * 3 / 4 + state_.members().Find(node_id)->round_trip;
-  state_.plan.OnHeads(node_id, heartbeat->heads, now, patience);
+  state_.plan.OnHeads(node_id, heartbeat.heads, now, patience);
   state_.plan.Want(node_id,
                    state_.waits.WantedFrom(*state_.peer_marks.Find(node_id), now - kAskPause));
 }

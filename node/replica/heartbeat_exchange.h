@@ -40,9 +40,9 @@ class HeartbeatExchange {
   absl::Time next_tick() const;
   void OnMembersChanged();
 
-  // A member has answered the call `call_id` with `heartbeat`; none: it has no marks.
-  void OnHeartbeat(gossip::NodeId node_id, CallId call_id,
-                   absl::optional<gossip::Heartbeat> heartbeat, const Moment& at);
+  // A member has answered the call `call_id` with `heartbeat`.
+  void OnHeartbeat(gossip::NodeId node_id, CallId call_id, gossip::Heartbeat heartbeat,
+                   const Moment& at);
   void OnPushed(gossip::NodeId node_id, const PushRecordsResponse& response, absl::Time wall);
   // Some own write up to now will not be pushed to that member.
   void OnGap(gossip::NodeId node_id);

@@ -42,7 +42,7 @@ absl::Duration TurnTime(const ProtocolState& state) {
 absl::Status NotFounded() {
   return absl::FailedPreconditionError(
       "the cluster has no epoch yet, so --peers alone says who its members are; it gets one when "
-      "all of them run this version, have the same --peers, and reach each other");
+      "all of them have the same --peers and reach each other");
 }
 
 absl::Status WithSomeReason(const absl::Status& error) {
@@ -158,7 +158,7 @@ void MemberChanger::Propose(gossip::Epoch next, absl::Time now) {
 
 gossip::Epoch MemberChanger::Tagged(gossip::Epoch next) {
   return gossip::Tagged(state_.epoch, std::move(next), DrawId(),
-                        gossip::SettledProtocol(state_.outlook()));
+                        gossip::SettledOf(state_.outlook()));
 }
 
 absl::StatusOr<gossip::ChangePlan> MemberChanger::StartOver(const MemberChange& change) {

@@ -14,8 +14,8 @@ using ConditionKind = gossip::Condition::Kind;
 
 constexpr absl::Duration kCallDelayMax = absl::Seconds(3);
 
-// Whether the node has had all that each of its peers had. The members of a new cluster, and those
-// beside an earlier version, know that before they vote.
+// Whether the node has had all that each of its peers had. The members of a new cluster know that
+// before they vote.
 bool HasBeenLevelWithAll(const ClusterView& cluster) {
   return std::all_of(cluster.members.begin(), cluster.members.end(), [](const MemberState& member) {
     return member.self || !gossip::IsSeated(member.role) || member.last_agreed_at.has_value();
@@ -65,18 +65,13 @@ const MemberState* PeerAheadOfFullDisk(ReplicaStore& store, const ClusterView& v
   return nullptr;
 }
 
-std::vector<gossip::Condition> StoreConditions(ReplicaStore& store) {
+std::vector<gossip::Condition> OwnConditions(ReplicaStore& store, const ClusterView& view,
+                                             absl::Time now) {
   std::vector<gossip::Condition> conditions = ConditionsOf(store.disk().state());
   if (const absl::Status error = store.disk().error(); !error.ok())
     conditions.push_back({ConditionKind::kDiskErrors, std::string(error.message())});
   if (const uint64_t count = store.clock_trust().lost().count; count != 0)
     conditions.push_back({ConditionKind::kLostValues, absl::StrCat(count)});
-  return conditions;
-}
-
-std::vector<gossip::Condition> OwnConditions(ReplicaStore& store, const ClusterView& view,
-                                             absl::Time now) {
-  std::vector<gossip::Condition> conditions = StoreConditions(store);
   if (store.disk().troubles().is_disk_nearly_full)
     conditions.push_back({ConditionKind::kDiskNearlyFull});
   if (!store.engine().status().ok()) conditions.push_back({ConditionKind::kEngineFailed});

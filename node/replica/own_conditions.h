@@ -22,9 +22,6 @@ inline constexpr absl::Duration kBehindTimeMax = absl::Minutes(1);
 // are, it cannot take them.
 const MemberState* PeerAheadOfFullDisk(ReplicaStore& store, const ClusterView& view);
 
-// Returns the state of the disk, its errors, and the values that were dropped early.
-std::vector<gossip::Condition> StoreConditions(ReplicaStore& store);
-
 // Returns those and all others but the clock's, at the wall clock's time `now`.
 std::vector<gossip::Condition> OwnConditions(ReplicaStore& store, const ClusterView& view,
                                              absl::Time now);

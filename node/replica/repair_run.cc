@@ -8,7 +8,6 @@
 #include "base/random.h"
 #include "base/version.h"
 #include "gossip/marks/audit.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/marks/token.h"
@@ -25,11 +24,9 @@ constexpr uint64_t kBulkCopyFactor = 8;
 
 Scope ScopeFor(const ProtocolState& state, gossip::NodeId node_id, Repair::Purpose purpose) {
   using Purpose = Repair::Purpose;
-  const gossip::PeerMarks::Peer* const peer = state.peer_marks.Find(node_id);
-  // A version without epochs cannot tell that it is stale.
-  const bool is_vouched_for = peer != nullptr && KnowsEpochs(peer->heartbeat.progress);
+  const bool is_present = state.peer_marks.Find(node_id) != nullptr;
   const bool has_floor = state.epoch.number != 0 && state.own.floor.hlc != 0;
-  if (purpose == Purpose::kCatchUp || purpose == Purpose::kHealing || !is_vouched_for || !has_floor)
+  if (purpose == Purpose::kCatchUp || purpose == Purpose::kHealing || !is_present || !has_floor)
     return state.scope();
   Scope scope = state.FillScope();
   scope.pools = purpose == Purpose::kPooling;

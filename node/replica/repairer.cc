@@ -12,7 +12,6 @@
 #include "base/version.h"
 #include "gossip/contact.h"
 #include "gossip/difference.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/marks/token.h"
@@ -110,15 +109,13 @@ void Repairer::OnNewEpoch() {
   pool_.Reset();
 }
 
-bool Repairer::IsComparable(const absl::optional<gossip::Heartbeat>& theirs,
-                            const gossip::Heartbeat& own) const {
+bool Repairer::IsComparable(const gossip::Heartbeat& theirs, const gossip::Heartbeat& own) const {
   const gossip::EpochProgress& here = own.progress;
   if (here.is_stale || state_.store.members().saved()->is_merging || !TakesPart(state_.phase))
     return false;
-  if (!theirs.has_value() || !KnowsEpochs(theirs->progress)) return true;
-  const gossip::EpochProgress& there = theirs->progress;
+  const gossip::EpochProgress& there = theirs.progress;
   const bool is_member =
-      state_.peer_marks.IsReachedBy(*theirs) || here.epoch == 0 || !here.is_recovering;
+      state_.peer_marks.IsReachedBy(theirs) || here.epoch == 0 || !here.is_recovering;
   return is_member && !there.is_stale && ShareEpoch(there, here) &&
          there.floor.IsLevelWith(here.floor);
 }
@@ -129,18 +126,16 @@ void Repairer::OnExchanged(const ExchangeRootsResponse& own, const ExchangeRoots
   Peer& peer = peers_.at(node_id);
   const bool has_roots = !own.responder.settling && !theirs.responder.settling;
   const bool is_equal = has_roots && own.responder.root == theirs.responder.root;
-  gossip::Audit::Verdict verdict;
-  if (theirs.heartbeat.has_value()) {
-    verdict = peer.judge.Judge(*own.heartbeat, *theirs.heartbeat, state_.peer_marks,
-                               state_.store.ledger(), now, state_.gossiper.cycle());
-    // A peer does not reach a new node at first. An audit would then fetch all keys the slow way.
-    if (IsBulkCopyDue(state_, node_id) && !state_.store.ledger().Covers(theirs.heartbeat->heads))
-      verdict.needs_tree = false;
-  }
+  gossip::Audit::Verdict verdict =
+      peer.judge.Judge(own.heartbeat, theirs.heartbeat, state_.peer_marks, state_.store.ledger(),
+                       now, state_.gossiper.cycle());
+  // A peer does not reach a new node at first. An audit would then fetch all keys the slow way.
+  if (IsBulkCopyDue(state_, node_id) && !state_.store.ledger().Covers(theirs.heartbeat.heads))
+    verdict.needs_tree = false;
   const bool is_seated = IsSeated(state_.members().Find(node_id)->role);
-  if (!is_seated || !IsComparable(theirs.heartbeat, *own.heartbeat))
+  if (!is_seated || !IsComparable(theirs.heartbeat, own.heartbeat))
     verdict = {.is_traffic = true, .needs_tree = false};
-  if (is_equal && theirs.heartbeat.has_value()) {
+  if (is_equal) {
     verdict.needs_tree = false;
     peer.judge.OnCompared(now);
     peer.audit_error = absl::OkStatus();  // No audit may ever come to clear it.

@@ -94,8 +94,7 @@ class Repairer {
   bool BeginUniting(absl::Time now);
   void Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time now);
   // Whether a difference of roots with `theirs` can mean anything.
-  bool IsComparable(const absl::optional<gossip::Heartbeat>& theirs,
-                    const gossip::Heartbeat& own) const;
+  bool IsComparable(const gossip::Heartbeat& theirs, const gossip::Heartbeat& own) const;
   void EndCatchUp(const Repair::Outcome& outcome, absl::Time now);
   // Ends the catch-up, which is then due again from `time` on.
   void PostponeCatchUp(absl::Time time);

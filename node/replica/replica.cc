@@ -223,8 +223,8 @@ absl::Status Replica::CheckWriter(const PeerCaller& caller) const {
 }
 
 bool Replica::Admits(const gossip::Token& token, gossip::Level level) const {
-  return (token.empty() || (CheckVersions().ok() && store_->ledger().Covers(token))) &&
-         CheckLevel(level).ok() && !clock().is_awaited();
+  return (token.empty() || store_->ledger().Covers(token)) && CheckLevel(level).ok() &&
+         !clock().is_awaited();
 }
 
 void Replica::Admit(gossip::Token token, gossip::Level level, absl::Duration timeout,
@@ -239,7 +239,6 @@ void Replica::Admit(gossip::Token token, gossip::Level level, absl::Duration tim
     };
     return Await({.timeout = timeout, .needs_clock = true, .done = std::move(go_on)});
   }
-  if (const absl::Status status = CheckVersions(); !status.ok()) return done(status);
   const absl::Status refusal = CheckLevel(level);
   if (refusal.ok()) {
     auto go_on = [this, level, timeout, done = std::move(done)](const absl::Status& status,
@@ -381,8 +380,6 @@ absl::Status Replica::CheckLevel(gossip::Level level) const {
   SLIP_RETURN_IF_ERROR(CheckDuty(gossip::Duty::kRead));
   return level == gossip::Level::kOne ? absl::OkStatus() : protocol_->view()->Check(level);
 }
-
-absl::Status Replica::CheckVersions() const { return protocol_->view()->versions; }
 
 bool Replica::reads_through() const { return protocol_->reads_through(); }
 

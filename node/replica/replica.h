@@ -129,9 +129,8 @@ class Replica {
   void LimitWaits(absl::Duration timeout);
   // Whether a voter is so far behind the pushes that writers should wait: gossip/backpressure.h.
   bool outruns_peers() const;
-  // As PeerMarks::Check and CheckVersions. ONE can be had if the node may read.
+  // As PeerMarks::Check. ONE can be had if the node may read.
   absl::Status CheckLevel(gossip::Level level) const;
-  absl::Status CheckVersions() const;
   // Whether the node is filling or stale, and has a member to ask or expects one. Takes no lock.
   bool reads_through() const;
   // What the protocol has last published. It tells a read whom to ask.

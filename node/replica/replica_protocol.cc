@@ -239,7 +239,6 @@ void ReplicaProtocol::Publish(absl::Time now) {
       .voters = {.member_count = peer_marks.voter_count(),
                  .has_self = peer_marks.votes(),
                  .scope = state_.scope()},
-      .versions = peer_marks.CheckVersions(),
       .levels = {absl::OkStatus(), peer_marks.Check(gossip::Level::kQuorum),
                  peer_marks.Check(gossip::Level::kAll), peer_marks.Check(gossip::Level::kSerial)},
       .is_forming = now < state_.last_meeting + kFormingTime,
@@ -250,9 +249,7 @@ void ReplicaProtocol::Publish(absl::Time now) {
       .heartbeat = OwnHeartbeat(),
       .repairs_with = state_.gossiper.RepairsWith(),
       .relieved = relieved,
-      .read_sources = FindReadSources(state_, now),
-      .common_protocol = peer_marks.CommonProtocol(),
-      .oldest_protocol = peer_marks.OldestProtocol()};
+      .read_sources = FindReadSources(state_, now)};
   for (const gossip::Seat& seat : state_.epoch.seats) view.writers.insert(seat.node_id);
   for (const gossip::Member& member : state_.members().all()) {
     if (const absl::Status copy = CheckNoCopy(member, state_); !copy.ok()) {
@@ -273,6 +270,8 @@ void ReplicaProtocol::Publish(absl::Time now) {
       view.voters.peers[member.endpoint] = peer->heartbeat.actor;
     }
   }
+  // A member that has yet to answer has this id, but so has a caller that does not say who it is.
+  view.writers.erase(0);
   PublishLead(outlook, view);
   ReportTroubles(state_, pusher_, MomentAt(now).wall, view);
   state_.store.ledger().set_alone(state_.members().others().empty() && view.removal.ok() &&
@@ -459,9 +458,7 @@ absl::Status ReplicaProtocol::CheckCaller(const PeerCaller& caller, Asks asks) c
   if (state_.store.members().saved()->is_merging)
     return ScopeChanged("this node has yet to merge its keys");
   SLIP_RETURN_IF_ERROR(view->removal);
-  // Version 0.1.0 does not say who calls.
-  if (view->epoch.number == 0 || caller.node_id == 0 || view->writers.contains(caller.node_id))
-    return absl::OkStatus();
+  if (view->epoch.number == 0 || view->writers.contains(caller.node_id)) return absl::OkStatus();
   return base::WithReason(
       absl::FailedPreconditionError("it takes no records from a node that is not a member; add "
                                     "this one with `slipctl member add`"),

@@ -8,7 +8,6 @@
 #include "base/version.h"
 #include "gossip/clock_check.h"
 #include "gossip/contact.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/token.h"
 #include "gossip/peer_table.h"
 #include "node/record/record_groups.h"
@@ -154,8 +153,7 @@ void RootExchange::OnAnswered(const gossip::Member& member,
   const ExchangeRootsResponse own = DescribeForGossip();
   state_.gossiper.OnExchanged(member.endpoint, theirs.responder, own.responder, reply.at.now);
   listeners_.on_members_changed();
-  const auto progress =
-      theirs.heartbeat.has_value() ? theirs.heartbeat->progress : gossip::ProgressWithoutEpochs();
+  const gossip::EpochProgress& progress = theirs.heartbeat.progress;
   state_.outsiders.erase(member.endpoint);
   const bool is_other_machine = member.state == gossip::PeerState::kConflict &&
                                 state_.epoch.SeatOf(member.node_id()) == nullptr &&
@@ -166,7 +164,7 @@ void RootExchange::OnAnswered(const gossip::Member& member,
     // A node that is only looked at, for an operator who may add it, gives this one no epoch.
     const bool is_probe =
         (member.seat == 0 || is_other_machine) && !state_.book.IsNamed(member.endpoint);
-    if (KnowsEpochs(progress) && !is_probe) listeners_.epochs->OnTold(member, progress);
+    if (!is_probe) listeners_.epochs->OnTold(member, progress);
     return;
   }
   if (!member.is_reachable()) return;
@@ -210,8 +208,7 @@ bool RootExchange::IsLoaded(const gossip::Member& member, const NodeSummary& own
   if (!own.settling && !member.summary->settling) return false;
   // With its keys on disk a node may be settling for as long as anybody writes, and yet be idle.
   const gossip::PeerMarks::Peer* const peer = state_.peer_marks.Find(member);
-  return peer == nullptr || !PublishesRoots(peer->heartbeat.progress.protocol) ||
-         peer->heartbeat.is_catching_up || listeners_.repairer->is_catching_up();
+  return peer == nullptr || peer->heartbeat.is_catching_up || listeners_.repairer->is_catching_up();
 }
 
 void RootExchange::NoteLoad(absl::Time now) {
@@ -238,7 +235,7 @@ ExchangeRootsResponse RootExchange::DescribeForGossip() const {
     return published.root;
   });
   // The root may lack what the heads cover. As for a write in progress, that is no cause to audit.
-  if (gossip::Heartbeat& heartbeat = *own.heartbeat; !published.is_current)
+  if (gossip::Heartbeat& heartbeat = own.heartbeat; !published.is_current)
     heartbeat.ahead.Add(base::Version{heartbeat.heads.Of(heartbeat.actor) + 1, heartbeat.actor});
   return own;
 }
@@ -251,9 +248,9 @@ ExchangeRootsResponse RootExchange::DescribeForClient(const RootKeeper::Work& ef
   });
   // A client waits for what is ahead, so this names no write that may come to nothing. But one
   // that was acknowledged may still wait for a slower one to be released.
-  own.heartbeat->ahead = {};
+  own.heartbeat.ahead = {};
   for (const base::Version& version : state_.store.keeper().Held()) {
-    if (!own.heartbeat->heads.Covers(version)) own.heartbeat->ahead.Add(version);
+    if (!own.heartbeat.heads.Covers(version)) own.heartbeat.ahead.Add(version);
   }
   return own;
 }

@@ -13,7 +13,6 @@
 #include "absl/types/optional.h"
 #include "base/version.h"
 #include "gossip/contact.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/peer_marks.h"
@@ -475,7 +474,7 @@ bool Seating::IsChanging(absl::Time now) const {
       (peer_marks.is_voter() && !peer_marks.votes()) || !unsafe_through_.has_value();
   for (const gossip::Member* const member : state_.members().others()) {
     const gossip::PeerMarks::Peer* const peer = peer_marks.Find(*member);
-    if (peer == nullptr || !KnowsEpochs(peer->heartbeat.progress)) continue;
+    if (peer == nullptr) continue;
     // A node that cannot save that epoch will not be in it soon.
     if (peer->heartbeat.progress.epoch > state_.epoch.number)
       return state_.store.members().save_error().ok();

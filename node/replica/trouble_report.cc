@@ -24,11 +24,6 @@ void AddDatedConditions(const gossip::Troubles& troubles, const ProtocolState& s
   // If this node's clock is the wrong one, the others are right.
   const absl::Duration ahead = member.clock_ahead.value_or(absl::ZeroDuration());
   const absl::Duration error = absl::AbsDuration(ahead + state.clock.error());
-  // Version 0.5.0 does not say that its clock is wrong.
-  if (error > state.options.clock_skew_max && member.clock_ahead.has_value() &&
-      state.clock.is_trusted() && !troubles.has_wrong_clock && !member.summary->trusts_clock) {
-    member.conditions.push_back({gossip::Condition::Kind::kClockWrong});
-  }
   if (absl::AbsDuration(ahead) > gossip::kClockErrorMax && error > gossip::kClockErrorMax) {
     member.conditions.push_back(
         {gossip::Condition::Kind::kClockOff, gossip::DistanceInWords(ahead)});
@@ -42,8 +37,6 @@ void AddDatedConditions(const gossip::Troubles& troubles, const ProtocolState& s
 
 void ReportTroubles(const ProtocolState& state, const Pusher& pusher, absl::Time wall,
                     ClusterView& view) {
-  // A slipctl of version 0.5.0 knows no conditions, and finds these in no other field.
-  for (const gossip::Condition& each : StoreConditions(state.store)) Tell(each, view.epoch);
   if (const uint64_t count = state.store.clock_trust().given_up_count(); count != 0) {
     view.epoch.remarks.push_back(
         absl::StrCat("a clock was ahead, so ", count,

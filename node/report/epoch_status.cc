@@ -35,8 +35,6 @@ v1::MemberPhase ToProto(MemberPhase phase) {
       return v1::MEMBER_PHASE_RECOVERING;
     case MemberPhase::kStale:
       return v1::MEMBER_PHASE_STALE;
-    case MemberPhase::kOld:
-      return v1::MEMBER_PHASE_OLD;
     case MemberPhase::kUnknown:
       break;
   }

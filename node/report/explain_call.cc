@@ -43,8 +43,6 @@ class Question {
   }
 
   void TakeAnswer(const absl::StatusOr<PeerResponse>& answer, v1::KeyCopy& copy) {
-    if (absl::IsUnimplemented(answer.status()))
-      return copy.set_error("it runs a version that cannot say");
     // A cause may name the hash of a foreign key.
     if (!answer.ok() && call_->grants().is_limited()) return copy.set_error("it gives no answer");
     if (!answer.ok()) return copy.set_error(absl::Utf8SafeCHexEscape(answer.status().message()));

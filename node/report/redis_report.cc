@@ -6,7 +6,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "gossip/groups/group_standing.h"
-#include "gossip/marks/features.h"
 #include "node/redis/port/port.h"
 #include "node/replica/cluster_view.h"
 #include "node/threads/real_clock.h"
@@ -115,7 +114,7 @@ v1::RedisStatus ReportRedis(const Serving& serving) {
   message.set_command_count(counts.command_count);
   message.set_keys(std::string(options.rules.texts().keys));
   message.set_databases(std::string(options.rules.texts().databases));
-  message.set_writes_lists(gossip::KnowsRedisLists(serving.replica->view()->oldest_protocol));
+  message.set_writes_lists(true);
   message.set_group(options.group);
   AddGroupNodes(serving, message);
   for (const std::string& problem : RedisProblems(serving)) message.add_problems(problem);

@@ -133,7 +133,7 @@ void RootQuestion::AwaitAgreement(gossip::Token held) const {
 }
 
 // Whether writes came while its tree was hashed, so that marks can say what the root does not.
-bool IsBusy(const ExchangeRootsResponse& self) { return !self.heartbeat->ahead.empty(); }
+bool IsBusy(const ExchangeRootsResponse& self) { return !self.heartbeat.ahead.empty(); }
 
 // Describes the node once the tree has settled, or is still settling after `patience`.
 ExchangeRootsResponse DescribeSettled(Replica& replica, absl::Duration patience,

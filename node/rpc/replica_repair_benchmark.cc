@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
@@ -33,7 +34,9 @@ void BM_Repair(benchmark::State& state) {
   const size_t differences = state.range(0);
   ReplicaCluster cluster(2);
   // Else catch-up would do the work of the tree.
-  for (const size_t index : {0, 1}) cluster.SetOld(index, true);
+  cluster.observer = [](size_t, size_t, const PeerRequest&, PeerResponse& response) {
+    response = WithoutMarks(std::move(response));
+  };
   cluster.request_bytes = [](const PeerRequest& request) { return EncodeRequest(request).size(); };
   cluster.response_bytes = [](const PeerResponse& response) {
     return EncodeResponse(response).size();

@@ -35,10 +35,9 @@ namespace {
 constexpr char kScanTokenVersion = 1;
 constexpr char kMarkedScanTokenVersion = 3;
 
-// `range_mark` is 0 for a token without one.
 std::string PageTokenOf(const base::KeyId& last, uint64_t range_mark) {
-  std::string token(1, range_mark == 0 ? kScanTokenVersion : kMarkedScanTokenVersion);
-  if (range_mark != 0) gossip::AppendLittle(range_mark, token);
+  std::string token(1, kMarkedScanTokenVersion);
+  gossip::AppendLittle(range_mark, token);
   return absl::StrCat(token, last.view());
 }
 
@@ -69,9 +68,7 @@ class ScanStream final : public PagedStream<v1::ScanRequest, v1::ScanResponse> {
     if (!request.page_token().empty()) {
       SLIP_ASSIGN_OR_RETURN(after_, ParsePageToken(request.page_token(), prefix_));
     }
-    if (GivesRangeMarks(*serving().replica)) {
-      range_mark_ = RangeMarkOf(storage::RangeOfPrefix(prefix_));
-    }
+    range_mark_ = RangeMarkOf(storage::RangeOfPrefix(prefix_));
     if (request.page_size() != 0) items_left_ = request.page_size();
     return absl::OkStatus();
   }
@@ -104,7 +101,7 @@ class ScanStream final : public PagedStream<v1::ScanRequest, v1::ScanResponse> {
 
   absl::optional<ScanCursor> scan_;
   std::string prefix_;
-  uint64_t range_mark_ = 0;  // 0 while a member would refuse a token with one.
+  uint64_t range_mark_ = 0;
   bool keys_only_ = false;
   absl::optional<base::KeyId> after_;
   uint64_t items_left_ = std::numeric_limits<uint64_t>::max();

@@ -150,9 +150,6 @@ void Consistency::WhenAllReadReached(storage::Lsn lsn, Then then) {
 
 void Consistency::WhenTokenReached(const base::Version& doubted, Then then) const {
   if (token_.empty() && level_ == gossip::Level::kOne) return then(absl::OkStatus());
-  if (const absl::Status status = service_.replica->CheckVersions(); !status.ok()) {
-    return then(status);
-  }
   auto done = [this, then = std::move(then)](const absl::Status& status, auto) mutable {
     if (!status.ok()) return then(status);
     const ReplicaStore& store = service_.replica->store();

@@ -96,8 +96,7 @@ void WhenKeysAreCurrent(const Consistency& consistency, absl::Span<const absl::s
   const Service& service = consistency.service();
   if (keys.empty() || !service.Read().reads_through())
     return consistency.WhenMetOnReader(std::move(then));
-  const bool awaits_token = use == Consistency::Use::kWrite || keys.size() > kFetchKeyIdsMax ||
-                            !service.replica->CheckVersions().ok();
+  const bool awaits_token = use == Consistency::Use::kWrite || keys.size() > kFetchKeyIdsMax;
   KeyErrand errand{.consistency = consistency, .then = std::move(then), .is_met = awaits_token};
   for (const absl::string_view key : keys.subspan(0, kFetchKeyIdsMax))
     errand.key_ids.push_back(base::KeyIdOf(key));

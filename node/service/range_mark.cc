@@ -6,8 +6,6 @@
 #include "absl/strings/string_view.h"
 #include "base/coding.h"
 #include "base/digest.h"
-#include "gossip/marks/level.h"
-#include "node/store/scope.h"
 #include "storage/ceilings.h"
 #include "storage/key_list.h"
 
@@ -20,13 +18,6 @@ constexpr uint64_t kMarkSizeMask = 0xFFFF;
 static_assert(storage::kKeyBytesCeiling < kMarkSizeMask);
 
 }  // namespace
-
-bool GivesRangeMarks(Replica& replica) {
-  const Scope scope = replica.store().scope();
-  if (scope.epoch != 0) return scope.tag != 0;  // As Epoch::has_lineage.
-  // A node alone founds its first epoch with a lineage, unless it waits to be added to a cluster.
-  return !replica.has_peers() && replica.CheckLevel(gossip::Level::kAll).ok();
-}
 
 gossip::Token WithoutRangeMark(gossip::Token token) {
   const base::Version mark{token.Of(kRangeActor), kRangeActor};

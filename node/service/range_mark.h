@@ -8,17 +8,12 @@
 
 #include "base/version.h"
 #include "gossip/marks/token.h"
-#include "node/replica/replica.h"
 #include "storage/key_list.h"
 
 namespace slipstream::node {
 
 // The reserved actor id under which a watch's token has its range mark. It names no write.
 inline constexpr base::ActorId kRangeActor{~uint64_t{0} - 1};
-
-// Returns whether tokens may have a mark. Versions before 0.4.0 refuse such a token, so that is
-// only once no member runs one of them, and none can be added. Thread-safe.
-bool GivesRangeMarks(Replica& replica);
 
 gossip::Token WithoutRangeMark(gossip::Token token);
 

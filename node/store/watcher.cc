@@ -27,8 +27,7 @@ constexpr size_t kPageBytesMax = 1 << 20;
 // names it.
 constexpr base::Version kStartOver{.hlc = 1, .actor = base::ActorId{0}};
 
-// Any greater mark of that actor is the time of ExpiryWatch::Told, in Unix milliseconds. So a node
-// that cannot tell of expiry refuses such a token too.
+// Any greater mark of that actor is the time of ExpiryWatch::Told, in Unix milliseconds.
 absl::optional<absl::Time> TimeOf(const gossip::Token& token) {
   const uint64_t ms = std::min<uint64_t>(token.Of(kStartOver.actor), INT64_MAX);
   if (ms <= kStartOver.hlc) return absl::nullopt;

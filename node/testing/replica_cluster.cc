@@ -20,7 +20,6 @@
 #include "base/random.h"
 #include "base/status_macros.h"
 #include "gossip/contact.h"
-#include "gossip/marks/features.h"
 #include "gossip/members/order.h"
 #include "node/messages/peer_messages.h"
 #include "node/replica/replica_types.h"
@@ -61,14 +60,6 @@ size_t ResponseBytes(const PeerResponse& response) {
   return bytes;
 }
 
-void LeaveOutEpochs(PeerResponse& response) {
-  if (auto* const asked = std::get_if<AskStandingResponse>(&response))
-    asked->heartbeat.progress = gossip::ProgressWithoutEpochs();
-  auto* const exchanged = std::get_if<ExchangeRootsResponse>(&response);
-  if (exchanged != nullptr && exchanged->heartbeat.has_value())
-    exchanged->heartbeat->progress = gossip::ProgressWithoutEpochs();
-}
-
 class InstantHost final : public Host {
  public:
   InstantHost(ReplicaCluster* cluster, size_t index) : cluster_(*cluster), index_(index) {}
@@ -107,6 +98,18 @@ void RunTasks(Replica& replica, absl::Time now, Outbox& outbox) {
 void HashInBackground(Replica& replica) {
   RootKeeper& roots = replica.store().roots();
   if (!roots.published().is_current) roots.Settle(RootKeeper::kSome);
+}
+
+PeerResponse WithoutMarks(PeerResponse response) {
+  if (auto* const exchanged = std::get_if<ExchangeRootsResponse>(&response))
+    exchanged->heartbeat = {.needs_repair = true};
+  return response;
+}
+
+absl::optional<absl::StatusOr<PeerResponse>> HoldUpEpochs(size_t, size_t,
+                                                          const PeerRequest& request) {
+  if (!std::holds_alternative<ChooseEpochRequest>(request)) return absl::nullopt;
+  return absl::UnavailableError("lost");
 }
 
 ReplicaCluster::ReplicaCluster(size_t replica_count, ReplicaOptions options)
@@ -381,16 +384,11 @@ absl::StatusOr<PeerResponse> ReplicaCluster::Answer(size_t from, size_t to,
   }
   storage::Lsn lsn = 0;
   PeerCaller caller = at(from).caller();
-  if (!nodes_[from].is_old && !nodes_[to].is_old) caller.scope = scope;
+  caller.scope = scope;
   if (std::holds_alternative<ExchangeRootsRequest>(request)) Hash(to);
   absl::StatusOr<PeerResponse> response = at(to).Answer(request, NowOf(to), &lsn, caller);
   SLIP_CHECK_OK(at(to).engine().Flush(storage::Engine::FlushMode::kSync).status());
   SLIP_CHECK(lsn <= at(to).engine().durable_lsn());
-  auto* const exchanged = response.ok() ? std::get_if<ExchangeRootsResponse>(&*response) : nullptr;
-  if (exchanged != nullptr && (nodes_[from].is_old || nodes_[to].is_old))
-    exchanged->heartbeat.reset();
-  if (response.ok() && !(nodes_[from].has_epochs && nodes_[to].has_epochs))
-    LeaveOutEpochs(*response);
   if (observer && response.ok()) observer(from, to, request, *response);
   return response;
 }

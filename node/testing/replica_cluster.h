@@ -40,6 +40,14 @@ namespace slipstream::node {
 void RunTasks(Replica& replica, absl::Time now, Outbox& outbox);
 void HashInBackground(Replica& replica);
 
+// Returns `response`, but an exchange of roots with a heartbeat that names no node and asks for
+// repair. Who gets only such makes no catch-up and founds no epoch: audits mend all differences.
+PeerResponse WithoutMarks(PeerResponse response);
+
+// An interceptor under which no epoch is chosen, not even the first.
+absl::optional<absl::StatusOr<PeerResponse>> HoldUpEpochs(size_t from, size_t to,
+                                                          const PeerRequest& request);
+
 // Not thread-safe.
 class ReplicaCluster {
  public:
@@ -79,10 +87,6 @@ class ReplicaCluster {
   void PutBack(size_t index, std::unique_ptr<storage::MemoryFileSystem> disk);
   // Moves the disks of two replicas that are down to each other's index, and so to its address.
   void SwapAddresses(size_t one, size_t other);
-  // From now on a replica tells no heartbeat, as a version without marks: it is repaired by tree.
-  void SetOld(size_t index, bool is_old) { nodes_[index].is_old = is_old; }
-  // From now on it tells no progress, as a version without epochs: so none is founded.
-  void SetWithoutEpochs(size_t index) { nodes_[index].has_epochs = false; }
 
   // Stops, or lets go on, what a replica does on workers: its tasks and its hashing.
   void HoldWorkers(size_t index, bool are_held);
@@ -147,8 +151,6 @@ class ReplicaCluster {
     std::unique_ptr<Host> host;
     std::unique_ptr<Service> service;
     absl::Duration clock_offset;
-    bool is_old = false;
-    bool has_epochs = true;
     std::vector<gossip::Contact> contacts = {};
     bool are_workers_held = false;
     std::vector<Task> held_tasks = {};

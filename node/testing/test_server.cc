@@ -1,10 +1,17 @@
 #include "node/testing/test_server.h"
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "base/check.h"
 #include "grpcpp/create_channel.h"
+#include "grpcpp/generic/generic_stub.h"
 #include "grpcpp/security/credentials.h"
+#include "grpcpp/support/byte_buffer.h"
 #include "grpcpp/support/channel_arguments.h"
+#include "grpcpp/support/slice.h"
+#include "node/rpc/caller_metadata.h"
+#include "node/wire/wire_checksum.h"
 #include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
@@ -44,6 +51,31 @@ TestServer::TestServer(const ServerOptions& options, storage::MemoryFileSystem* 
   kv_ = v1::KvService::NewStub(channel_);
   admin_ = v1::AdminService::NewStub(channel_);
   peer_ = v1::PeerService::NewStub(channel_);
+}
+
+absl::StatusOr<std::string> TestServer::CallWithBytes(absl::string_view request_name,
+                                                      absl::string_view message) {
+  grpc::ClientContext context;
+  SetTestDeadline(context);
+  AddCaller({.node_id = 1}, context);
+  const grpc::Slice sent(WithChecksum(message));
+  const grpc::ByteBuffer request(&sent, 1);
+  grpc::ByteBuffer response;
+  grpc::Status status;
+  absl::Notification ended;
+  grpc::GenericStub(channel_).UnaryCall(&context,
+                                        absl::StrCat("/", v1::PeerService::service_full_name(), "/",
+                                                     absl::StripSuffix(request_name, "Request")),
+                                        grpc::StubOptions(), &request, &response,
+                                        [&](const grpc::Status& outcome) {
+                                          status = outcome;
+                                          ended.Notify();
+                                        });
+  ended.WaitForNotification();
+  if (!status.ok()) return FromGrpcStatus(status, context);
+  grpc::Slice received;
+  SLIP_CHECK(response.DumpToSingleSlice(&received).ok());
+  return std::string(received.begin(), received.end());
 }
 
 absl::StatusOr<v1::Version> TestServer::Put(absl::string_view key, absl::string_view value) {

@@ -66,6 +66,18 @@ class TestServer {
     return response;
   }
 
+  // Sends `request` to its method of PeerService as a peer does, behind a checksum, which a stub
+  // cannot do.
+  template <typename Response, typename Request>
+  absl::StatusOr<Response> CallAsPeer(const Request& request) {
+    const absl::StatusOr<std::string> bytes =
+        CallWithBytes(Request::descriptor()->name(), request.SerializeAsString());
+    if (!bytes.ok()) return bytes.status();
+    Response response;
+    if (!response.ParseFromString(*bytes)) return absl::DataLossError("the response is none");
+    return response;
+  }
+
   absl::StatusOr<v1::Version> Put(absl::string_view key, absl::string_view value);
   absl::StatusOr<v1::Version> Delete(absl::string_view key);
   absl::StatusOr<v1::GetResponse> Get(absl::string_view key);
@@ -83,6 +95,8 @@ class TestServer {
 
  private:
   static void SetDeadline(grpc::ClientContext& context, absl::Duration timeout);
+  absl::StatusOr<std::string> CallWithBytes(absl::string_view request_name,
+                                            absl::string_view message);
 
   std::unique_ptr<storage::MemoryFileSystem> own_disk_;
   storage::MemoryFileSystem* disk_;

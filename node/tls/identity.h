@@ -1,7 +1,6 @@
 // Identity: who a certificate is for, and what that one may do. It stands in the certificate as one
 // URI among the alternative names: slipstream://CLUSTER/ROLE/NAME. The grants of a limited client
-// follow as a query, such as ?read=config%2F&write=shop%2F17%2F. Versions before 0.4.0 find no
-// identity in such a URI, so they lock that client out and never widen its rights.
+// follow as a query, such as ?read=config%2F&write=shop%2F17%2F.
 #ifndef SLIPSTREAM_NODE_TLS_IDENTITY_H_
 #define SLIPSTREAM_NODE_TLS_IDENTITY_H_
 

@@ -37,7 +37,7 @@ absl::Status CheckCount(absl::string_view field, size_t count) {
 }
 
 // What a node says whose tree is settling. No tree has this root, so that it differs from all
-// others; nothing at all would be refused by the first release.
+// others.
 base::Digest NoRoot() {
   base::Digest root;
   root.bytes.fill(0xff);
@@ -283,7 +283,7 @@ v1::ExchangeRootsRequest ToProto(ExchangeRootsRequest request) {
 v1::ExchangeRootsResponse ToProto(ExchangeRootsResponse response) {
   v1::ExchangeRootsResponse message;
   *message.mutable_responder() = SummaryToProto(std::move(response.responder));
-  if (response.heartbeat.has_value()) *message.mutable_standing() = ToProto(*response.heartbeat);
+  *message.mutable_standing() = ToProto(response.heartbeat);
   return message;
 }
 
@@ -310,9 +310,7 @@ absl::StatusOr<ExchangeRootsResponse> FromProto(v1::ExchangeRootsResponse messag
   absl::StatusOr<NodeSummary> responder = SummaryFromProto(std::move(*message.mutable_responder()));
   if (!responder.ok()) return InField("responder", responder.status());
   ExchangeRootsResponse response{.responder = *std::move(responder)};
-  if (message.has_standing()) {
-    SLIP_ASSIGN_OR_RETURN(response.heartbeat, FromProto(message.standing()));
-  }
+  SLIP_ASSIGN_OR_RETURN(response.heartbeat, FromProto(message.standing()));
   return response;
 }
 

@@ -1,5 +1,7 @@
 #include "node/wire/wire_checksum.h"
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/coding.h"
 #include "base/crc32c.h"
@@ -20,17 +22,27 @@ void FillInChecksum(std::string& bytes) {
                               &bytes[kChecksumTag.size()]);
 }
 
+std::string WithChecksum(absl::string_view message) {
+  std::string bytes = absl::StrCat(std::string(kChecksumFieldBytes, '\0'), message);
+  FillInChecksum(bytes);
+  return bytes;
+}
+
 absl::StatusOr<absl::string_view> WithoutChecksum(absl::string_view bytes) {
-  if (bytes.size() < kChecksumFieldBytes) return bytes;
-  const int right_count = (bytes[0] == kChecksumTag[0]) + (bytes[1] == kChecksumTag[1]);
-  if (right_count == 0) return bytes;
+  if (bytes.size() < kChecksumFieldBytes || !absl::StartsWith(bytes, kChecksumTag))
+    return OldPeerError();
   const absl::string_view message = bytes.substr(kChecksumFieldBytes);
-  const bool has_tag = right_count == 2;
-  const bool is_whole =
-      base::LoadLittle<uint32_t>(&bytes[kChecksumTag.size()]) == base::Crc32c(message);
-  // Half a tag before a right checksum is a damaged tag, which Protobuf might read as anything.
-  if (has_tag != is_whole) return InvalidField("message", "was damaged on its way");
-  return has_tag ? message : bytes;
+  if (base::LoadLittle<uint32_t>(&bytes[kChecksumTag.size()]) != base::Crc32c(message))
+    return InvalidField("message", "was damaged on its way");
+  return message;
+}
+
+// Both nodes show these words. They are one clause, as slipctl shows only the last of an error.
+absl::Status OldPeerError() {
+  return InvalidField("message",
+                      "one of the two nodes runs a version before 0.6.0, unless a message was "
+                      "damaged on its way; upgrade that node to 0.6.0 first, or stop all nodes "
+                      "and start the newest version on the same data");
 }
 
 }  // namespace slipstream::node

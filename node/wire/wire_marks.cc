@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
 #include "base/version.h"
-#include "gossip/marks/features.h"
 #include "gossip/marks/marks.h"
 #include "node/files/quarantine_file.h"
 #include "node/messages/peer_messages.h"
@@ -49,7 +48,7 @@ v1::Standing ToProto(const gossip::Heartbeat& heartbeat) {
     other.set_is_rolled_back(sighting.is_rolled_back);
     other.set_is_reachable(sighting.is_reachable);
   }
-  if (KnowsEpochs(heartbeat.progress)) *message.mutable_membership() = ToProto(heartbeat.progress);
+  *message.mutable_membership() = ToProto(heartbeat.progress);
   return message;
 }
 
@@ -79,10 +78,7 @@ absl::StatusOr<gossip::Heartbeat> FromProto(const v1::Standing& message) {
                                 .is_rolled_back = other.is_rolled_back(),
                                 .is_reachable = other.is_reachable()});
   }
-  heartbeat.progress = gossip::ProgressWithoutEpochs();
-  if (message.has_membership()) {
-    SLIP_ASSIGN_OR_RETURN(heartbeat.progress, FromProto(message.membership()));
-  }
+  SLIP_ASSIGN_OR_RETURN(heartbeat.progress, FromProto(message.membership()));
   return heartbeat;
 }
 

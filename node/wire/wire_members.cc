@@ -23,10 +23,14 @@
 #include "node/messages/peer_messages.h"
 #include "node/service/field_error.h"
 #include "node/store/scope.h"
+#include "node/wire/wire_checksum.h"
 #include "node/wire/wire_marks.h"
 
 namespace slipstream::node {
 namespace {
+
+// Membership.protocol of this node, and the least of a peer.
+constexpr uint32_t kPeerProtocol = 5;
 
 void FloorToProto(const gossip::Floor& floor, v1::Floor& message) {
   message.set_hlc(floor.hlc);
@@ -77,7 +81,7 @@ v1::Membership ToProto(const gossip::EpochProgress& progress) {
   message.set_cluster_id(progress.cluster_id);
   message.set_epoch(progress.epoch);
   message.set_tag(progress.tag);
-  message.set_protocol(static_cast<uint32_t>(progress.protocol));
+  message.set_protocol(kPeerProtocol);
   message.set_is_ready(progress.is_ready);
   message.set_was_ready(progress.was_ready);
   message.set_is_recovering(progress.is_recovering);
@@ -105,12 +109,12 @@ v1::Membership ToProto(const gossip::EpochProgress& progress) {
 }
 
 absl::StatusOr<gossip::EpochProgress> FromProto(const v1::Membership& message) {
+  if (message.protocol() < kPeerProtocol) return OldPeerError();
   const size_t count = std::max(message.wants_added_size(), message.wants_removed_size());
   if (count > gossip::kSeatsMax) {
     return InvalidField("membership", absl::StrCat(count, " wishes, over ", gossip::kSeatsMax));
   }
   gossip::EpochProgress progress{
-      .protocol = std::max(gossip::Protocol{message.protocol()}, gossip::Protocol::kEpochs),
       .cluster_id = message.cluster_id(),
       .epoch = message.epoch(),
       .tag = message.tag(),

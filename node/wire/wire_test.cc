@@ -69,7 +69,7 @@ merkle::ReconcileRequest SomeReconcileRequest() {
   return request;
 }
 
-// Returns `bytes` as version 0.5.0 sends them.
+// Returns `bytes` without their checksum.
 std::string Unchecked(const std::string& bytes) { return bytes.substr(kChecksumFieldBytes); }
 
 // Expects `decode` to refuse `bytes` with any one bit changed, and when they are cut short.
@@ -80,7 +80,7 @@ void ExpectDamageFound(std::string bytes, const auto& decode) {
     ASSERT_THAT(decode(bytes), StatusIs(kInvalid, HasSubstr("damaged"))) << bit;
     flip();
   }
-  for (size_t size = kChecksumFieldBytes; size < bytes.size(); ++size)
+  for (size_t size = 0; size < bytes.size(); ++size)
     ASSERT_THAT(decode(bytes.substr(0, size)), StatusIs(kInvalid, HasSubstr("damaged"))) << size;
 }
 
@@ -90,8 +90,6 @@ void ExpectRoundTrip(const PeerRequest& request) {
   ASSERT_OK_AND_ASSIGN(const PeerRequest parsed, DecodeRequest(request.index(), bytes));
   EXPECT_EQ(parsed.index(), request.index());
   EXPECT_EQ(EncodeRequest(parsed), bytes);
-  ASSERT_OK_AND_ASSIGN(const PeerRequest old, DecodeRequest(request.index(), Unchecked(bytes)));
-  EXPECT_EQ(EncodeRequest(old), bytes);
 }
 
 void ExpectRoundTrip(const PeerResponse& response) {
@@ -99,8 +97,6 @@ void ExpectRoundTrip(const PeerResponse& response) {
   ASSERT_OK_AND_ASSIGN(const PeerResponse parsed, DecodeResponse(response.index(), bytes));
   EXPECT_EQ(parsed.index(), response.index());
   EXPECT_EQ(EncodeResponse(parsed), bytes);
-  ASSERT_OK_AND_ASSIGN(const PeerResponse old, DecodeResponse(response.index(), Unchecked(bytes)));
-  EXPECT_EQ(EncodeResponse(old), bytes);
 }
 
 TEST(WireTest, RequestsComeBackAsTheyWere) {
@@ -137,13 +133,30 @@ TEST(WireTest, FindsDamageAnywhereInAMessage) {
       [](const std::string& bytes) { return DecodeResponse(kFetchRecords, bytes); });
 }
 
-TEST(WireTest, TakesAnUncheckedMessageThatBeginsWithHalfTheChecksumsTag) {
-  v1::PushRecordsResponse message;
-  message.set_applied_count(0x7f);  // Its second byte.
-  message.set_mark(5);
-  ASSERT_OK_AND_ASSIGN(const PeerResponse read,
-                       DecodeResponse(kPushRecords, message.SerializeAsString()));
-  EXPECT_EQ(std::get<PushRecordsResponse>(read).applied_count, 0x7fu);
+TEST(WireTest, RefusesAMessageWithoutAChecksumAndSaysHowToUpgrade) {
+  const absl::Status refusal = OldPeerError();
+  EXPECT_THAT(refusal, StatusIs(kInvalid, HasSubstr("upgrade that node to 0.6.0 first, or stop")));
+  EXPECT_EQ(base::ReasonOf(refusal), base::kReasonMessageInvalid);
+  const std::string request = Unchecked(EncodeRequest(ExchangeRootsRequest{SomeSummary()}));
+  const std::string response = Unchecked(EncodeResponse(ExchangeRootsResponse{SomeSummary()}));
+  for (size_t kind = 0; kind < kPeerMessageKinds; ++kind) {
+    EXPECT_EQ(DecodeRequest(kind, request).status(), refusal);
+    EXPECT_EQ(DecodeResponse(kind, response).status(), refusal);
+    EXPECT_EQ(DecodeResponse(kind, "").status(), refusal);
+  }
+}
+
+TEST(WireTest, TellsProtocolFiveAndRefusesAPeerWithALowerOne) {
+  v1::ExchangeRootsResponse message = ToProto(ExchangeRootsResponse{SomeSummary()});
+  EXPECT_EQ(message.standing().membership().protocol(), 5u);
+  message.mutable_standing()->mutable_membership()->set_protocol(6);
+  EXPECT_OK(FromProto(message));
+  message.mutable_standing()->mutable_membership()->set_protocol(4);
+  EXPECT_EQ(FromProto(message).status(), OldPeerError());
+  message.mutable_standing()->clear_membership();
+  EXPECT_EQ(FromProto(message).status(), OldPeerError());
+  message.clear_standing();
+  EXPECT_EQ(FromProto(message).status(), OldPeerError());
 }
 
 TEST(WireTest, ProtobufTakesTheChecksumForAnUnknownField) {
@@ -213,18 +226,18 @@ TEST(WireTest, BoundsTheCommandsOfOneRequest) {
 }
 
 TEST(WireTest, RefusesBytesThatAreNoMessage) {
-  const absl::StatusOr<PeerRequest> request = DecodeRequest(kReconcile, "\x0a\xff");
+  const absl::StatusOr<PeerRequest> request = DecodeRequest(kReconcile, WithChecksum("\x0a\xff"));
   EXPECT_THAT(request, StatusIs(kInvalid, HasSubstr("ReconcileRequest: 2 bytes")));
   EXPECT_EQ(base::ReasonOf(request.status()), base::kReasonMessageInvalid);
-  EXPECT_THAT(DecodeResponse(kPushRecords, "\x08"), StatusIs(kInvalid));
+  EXPECT_THAT(DecodeResponse(kPushRecords, WithChecksum("\x08")), StatusIs(kInvalid));
 }
 
 TEST(WireTest, RefusesMessageBeyondItsBound) {
   // A field of a later version fills the message; its tag and length take 6 bytes.
   v1::FetchRecordsRequest message;
   message.GetReflection()->MutableUnknownFields(&message)->AddLengthDelimited(
-      31, std::string(kPeerMessageBytesMax - 6, 'x'));
-  const std::string bytes = message.SerializeAsString();
+      31, std::string(kPeerMessageBytesMax - kChecksumFieldBytes - 6, 'x'));
+  const std::string bytes = WithChecksum(message.SerializeAsString());
   ASSERT_EQ(bytes.size(), kPeerMessageBytesMax);
   EXPECT_OK(DecodeRequest(kFetchRecords, bytes));
   EXPECT_THAT(DecodeRequest(kFetchRecords, bytes + '\0'),
@@ -244,9 +257,9 @@ TEST(WireTest, TakesOneRecordAtItsCeiling) {
 }
 
 TEST(WireTest, RefusesSummaryThatIsMissingOrWrong) {
-  EXPECT_THAT(DecodeRequest(kExchangeRoots, ""),
+  EXPECT_THAT(DecodeRequest(kExchangeRoots, WithChecksum("")),
               StatusIs(kInvalid, HasSubstr("sender: is missing")));
-  EXPECT_THAT(DecodeResponse(kExchangeRoots, ""),
+  EXPECT_THAT(DecodeResponse(kExchangeRoots, WithChecksum("")),
               StatusIs(kInvalid, HasSubstr("responder: is missing")));
   v1::ExchangeRootsRequest message = ToProto(ExchangeRootsRequest{SomeSummary()});
   message.mutable_sender()->set_name(std::string(kNodeNameBytesMax, 'n'));
@@ -270,7 +283,7 @@ TEST(WireTest, ASummaryWhileTheTreeSettlesHasNoRoot) {
   const v1::ExchangeRootsRequest message = ToProto(ExchangeRootsRequest{summary});
   ASSERT_OK_AND_ASSIGN(const ExchangeRootsRequest request, FromProto(message));
   EXPECT_TRUE(request.sender.settling);
-  // Neither empty, which the first release refuses, nor zero, the root of a node without keys.
+  // Neither empty, which peers refuse, nor zero, the root of a node without keys.
   EXPECT_EQ(request.sender.root.view(), std::string(32, '\xff'));
   EXPECT_EQ(request.sender.key_count, summary.key_count);
 }
@@ -299,7 +312,7 @@ TEST(WireTest, NamesTheRecordThatItRefuses) {
   v1::PushRecordsRequest message =
       ToProto(PushRecordsRequest{{{SomeRecord("a")}, {SomeRecord("b"), SomeRecord("c")}}});
   message.mutable_groups(1)->mutable_records(1)->clear_key();
-  EXPECT_THAT(DecodeRequest(kPushRecords, message.SerializeAsString()),
+  EXPECT_THAT(DecodeRequest(kPushRecords, WithChecksum(message.SerializeAsString())),
               StatusIs(kInvalid,
                        "PushRecordsRequest.groups[1].records[1].key: "
                        "0 bytes, of 1 to 4096"));
@@ -421,7 +434,7 @@ TEST(WireTest, APushWithChangedBytesIsReadOrRefusedAsByProtobuf) {
     v1::PushRecordsRequest message;
     const absl::StatusOr<PushRecordsRequest> expected =
         message.ParseFromString(bytes) ? FromProto(message) : absl::InvalidArgumentError("");
-    const absl::StatusOr<PeerRequest> read = DecodeRequest(kPushRecords, bytes);
+    const absl::StatusOr<PeerRequest> read = DecodeRequest(kPushRecords, WithChecksum(bytes));
     ASSERT_EQ(read.ok(), expected.ok()) << round;
     if (read.ok()) ASSERT_EQ(EncodeRequest(*read), EncodeRequest(*expected)) << round;
     ++(read.ok() ? read_count : refused_count);
@@ -438,8 +451,9 @@ TEST(WireTest, ReadsAPushThatAnotherEncoderHasLaidOutOtherwise) {
   v1::Record& record = *second.mutable_groups(0)->mutable_records(0);
   v1::Record::GetReflection()->MutableUnknownFields(&record)->AddVarint(/*number=*/99, 1);
 
-  ASSERT_OK_AND_ASSIGN(const PeerRequest read,
-                       DecodeRequest(kPushRecords, first + stretch + second.SerializeAsString()));
+  ASSERT_OK_AND_ASSIGN(
+      const PeerRequest read,
+      DecodeRequest(kPushRecords, WithChecksum(first + stretch + second.SerializeAsString())));
   EXPECT_EQ(EncodeRequest(read),
             EncodeRequest(PushRecordsRequest{.groups = {{SomeRecord("a")}, {SomeRecord("b")}},
                                              .stretch = {.through = 9}}));

@@ -18,6 +18,7 @@
 #include "node/messages/peer_messages.h"
 #include "node/record/record_groups.h"
 #include "node/wire/wire.h"
+#include "node/wire/wire_checksum.h"
 #include "slipstream/v1/peer.pb.h"
 #include "storage/engine.h"
 #include "storage/format/record.h"
@@ -62,7 +63,7 @@ void CheckPush(std::string stored) {
   v1::PushRecordsRequest message;
   message.add_groups()->set_stored(stored);
   const absl::StatusOr<PeerRequest> in_place =
-      DecodeRequest(KindOf<PushRecordsRequest>(), message.SerializeAsString());
+      DecodeRequest(KindOf<PushRecordsRequest>(), WithChecksum(message.SerializeAsString()));
   const absl::StatusOr<PushRecordsRequest> parsed = FromProto(message);
   SLIP_CHECK(in_place.ok() == parsed.ok());
   if (!parsed.ok()) return;

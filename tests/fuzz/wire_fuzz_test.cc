@@ -1,5 +1,6 @@
 // Peer messages from hostile bytes: refused, or a message whose encoding is stable. The first byte
-// chooses the message: the first kPeerMessageKinds values a request, the next a response.
+// chooses the message: the first kPeerMessageKinds values a request, the next a response. The rest
+// is tried as it is, and behind a valid checksum, which no fuzzer would find by itself.
 
 #include <cstddef>
 #include <cstdint>
@@ -10,6 +11,7 @@
 #include "base/check.h"
 #include "base/error_reason.h"
 #include "node/wire/wire.h"
+#include "node/wire/wire_checksum.h"
 
 namespace slipstream::node {
 namespace {
@@ -18,7 +20,8 @@ template <typename Message>
 void CheckStable(absl::string_view bytes, size_t index,
                  absl::StatusOr<Message> (*decode)(size_t, absl::string_view),
                  std::string (*encode)(const Message&)) {
-  const absl::StatusOr<Message> message = decode(index, bytes);
+  absl::StatusOr<Message> message = decode(index, bytes);
+  if (!message.ok()) message = decode(index, WithChecksum(bytes));
   if (!message.ok()) {
     SLIP_CHECK(message.status().code() == absl::StatusCode::kInvalidArgument);
     SLIP_CHECK(base::ReasonOf(message.status()) == base::kReasonMessageInvalid);

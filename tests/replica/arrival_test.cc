@@ -27,7 +27,7 @@ class ArrivalTest : public testing::Test {
  protected:
   enum class Epochs { kFounded, kNone };
   explicit ArrivalTest(Epochs epochs = Epochs::kFounded) {
-    if (epochs == Epochs::kNone) cluster_.SetWithoutEpochs(2);
+    if (epochs == Epochs::kNone) cluster_.interceptor = HoldUpEpochs;
     cluster_.Put(0, "old", "v");
     Rest();
     cluster_.Kill(2);

@@ -106,11 +106,6 @@ TEST_F(BulkCopyTest, TheSearchFindsWhatAFailedCopyHasLeft) {
   EXPECT_EQ(copied_count_ + fetched_count_, kKeyCount + 2);
 }
 
-TEST_F(BulkCopyTest, APeerOfAnEarlierVersionSeesAFetchOfNoKeys) {
-  InterceptPages([](int) { return Replaced(PeerResponse(FetchRecordsResponse())); });
-  JoinAndExpectAll();
-}
-
 TEST_F(BulkCopyTest, FewKeysAreNotWorthIt) {
   JoinAndExpectAll(2 * kKeyCount);
   EXPECT_EQ(copied_count_, 0u);

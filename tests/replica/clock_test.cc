@@ -243,20 +243,6 @@ TEST(ReplicaClockTest, SoHasOneThatFollowsAPauseInWhichNobodyWrote) {
   }
 }
 
-TEST(ReplicaClockTest, APeerOfAnEarlierVersionIsFoundToHaveAWrongClock) {
-  ReplicaCluster cluster(3);
-  cluster.observer = [](size_t, size_t, const PeerRequest&, PeerResponse& response) {
-    if (auto* told = std::get_if<AskStandingResponse>(&response))
-      told->heartbeat.progress.troubles.has_wrong_clock = false;
-    if (auto* told = std::get_if<ExchangeRootsResponse>(&response))
-      told->heartbeat->progress.troubles.has_wrong_clock = false;
-  };
-  cluster.Run(absl::Seconds(10));
-  RestartWithClock(cluster, 0, absl::Hours(2));
-  cluster.Run(absl::Seconds(5));
-  EXPECT_FALSE(gossip::Fitness{cluster.Seen(1, 0).conditions}.Can(gossip::Duty::kLead));
-}
-
 TEST(ReplicaClockTest, ATroubleOfAllClocksLeavesAllNodesTheirClients) {
   ReplicaCluster cluster(3);
   for (size_t index : {0, 1, 2}) RestartWithClock(cluster, index, absl::Minutes(5));

@@ -172,16 +172,6 @@ TEST_F(DescentTest, GivesNoMarksIfThePeerHadAKeyInQuarantineMeanwhile) {
   EXPECT_TRUE(Covers(VersionAt(0, "key0")));
 }
 
-TEST_F(DescentTest, IsNotMadeWithAVersionWhoseDigestsMayBeStale) {
-  change_answer_ = [](PeerResponse& response) {
-    if (auto* list = std::get_if<ListChangesResponse>(&response)) list->stamp = 0;
-  };
-  Return();
-  EXPECT_TRUE(Covers(VersionAt(0, "key0")));
-  EXPECT_EQ(step_count_, 0);
-  EXPECT_EQ(listed_count_, kKeyCount);
-}
-
 TEST_F(DescentTest, IsNotMadeByANodeThatLacksMuch) {
   Load(0, "new", kKeyCount);
   Return();

@@ -2,12 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <variant>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "absl/types/optional.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -36,12 +34,10 @@ TEST(FoundingTest, TakesEveryMember) {
   for (size_t index = 0; index < 3; ++index) EXPECT_EQ(EpochNumber(cluster, index), 1);
 }
 
-TEST(FoundingTest, WaitsForAMemberWithoutEpochsAndLevelsWorkMeanwhile) {
+TEST(FoundingTest, ComesBeforeAnyChangeOfMembers) {
   ReplicaCluster cluster(3);
-  cluster.SetWithoutEpochs(2);
+  cluster.Isolate(2, true);
   cluster.Run(absl::Seconds(20));
-  EXPECT_EQ(EpochNumber(cluster, 0), 0);
-  EXPECT_OK(cluster.at(0).CheckLevel(Level::kAll));
   EXPECT_THAT(cluster.Change(0, {.kind = Order::Kind::kRemove, .members = {"name2"}}),
               StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("no epoch yet")));
 }
@@ -61,12 +57,7 @@ TEST(FoundingTest, AVoteIsOnDiskBeforeAPeerCanHearOfIt) {
 
 TEST(FoundingTest, ComesBeforeAnyVote) {
   ReplicaCluster cluster(3);
-  cluster.interceptor =
-      [](size_t, size_t,
-         const PeerRequest& request) -> absl::optional<absl::StatusOr<PeerResponse>> {
-    if (!std::holds_alternative<ChooseEpochRequest>(request)) return absl::nullopt;
-    return absl::UnavailableError("lost");
-  };
+  cluster.interceptor = HoldUpEpochs;
   cluster.Run(absl::Seconds(5));
   absl::Status admitted = absl::UnknownError("it waits");
   cluster.at(0).Admit({}, Level::kQuorum, absl::Seconds(20),

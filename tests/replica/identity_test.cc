@@ -59,7 +59,6 @@ TEST(ReplicaIdentityTest, NodesOfOneNamedClusterConverge) {
   EXPECT_EQ(cluster.Get(1, "a"), "1");
 }
 
-// Such as a program that knows no names: it sends none, and checks none.
 TEST(ReplicaIdentityTest, EveryCallOfAForeignNodeIsRefused) {
   ReplicaCluster cluster(1);
   RestartIn(cluster, 0, "production");

@@ -7,7 +7,7 @@
 namespace slipstream::node {
 
 MarksFixture::MarksFixture(const ReplicaOptions& options, Epochs epochs) : cluster_(3, options) {
-  if (epochs == Epochs::kNone) cluster_.SetWithoutEpochs(2);
+  if (epochs == Epochs::kNone) cluster_.interceptor = HoldUpEpochs;
   Rest();
 }
 

@@ -52,7 +52,7 @@ class MarksTest : public MarksFixture {
   }
 };
 
-// While one member runs a version without epochs, the lists of --peers say who the members are.
+// Until the first epoch is founded, the lists of --peers say who the members are.
 class BeforeEpochsTest : public MarksFixture {
  protected:
   BeforeEpochsTest() : MarksFixture(ReplicaCluster::DefaultOptions(), Epochs::kNone) {}
@@ -120,17 +120,6 @@ TEST_F(BeforeEpochsTest, MembersThatDisagreeRefuseLevels) {
   EXPECT_THAT(cluster_.at(1).CheckLevel(Level::kQuorum), HasReason(gossip::kReasonMembersDiffer));
 }
 
-TEST_F(MarksTest, AMemberWithoutMarksRefusesLevelsAndTokens) {
-  cluster_.SetOld(2, true);
-  Rest();
-  const base::Version version = Put(0, "k");
-  EXPECT_THAT(cluster_.at(0).CheckLevel(Level::kQuorum), HasReason(gossip::kReasonMemberOld));
-  EXPECT_FALSE(cluster_.at(0).Admits({version}, Level::kOne));
-  cluster_.SetOld(2, false);
-  Rest();
-  EXPECT_TRUE(cluster_.at(2).Admits({version}, Level::kAll));
-}
-
 TEST_F(MarksTest, AQuorumReadFetchesTheNewestAndWritesItBack) {
   const base::Version theirs = Put(1, "theirs");
   Put(0, "own");
@@ -187,11 +176,21 @@ TEST_F(MarksTest, AWriteIsNotSupersededByALaterOneOfTheSamePush) {
   const PushRecordsRequest push{.groups = {{record("k", 1)}, {record("lost", 2)}, {record("k", 3)}},
                                 .stretch = {.actor = base::ActorId{7}, .through = 3}};
   ASSERT_OK_AND_ASSIGN(const PeerResponse answer,
-                       cluster_.at(1).Answer(push, cluster_.now(), &lsn));
+                       cluster_.at(1).Answer(push, cluster_.now(), &lsn, cluster_.at(0).caller()));
   const auto& pushed = std::get<PushRecordsResponse>(answer);
   EXPECT_EQ(pushed.applied_count, 2u);
   ASSERT_EQ(pushed.superseded.size(), 1u);
   EXPECT_EQ(pushed.superseded[0].by, winner);
+}
+
+TEST_F(MarksTest, ACallerThatDoesNotSayWhoItIsIsNoMember) {
+  // Then node 1 has a member whose id it has not heard.
+  cluster_.Kill(2);
+  Restart(1);
+  Rest();
+  storage::Lsn lsn = 0;
+  EXPECT_THAT(cluster_.at(1).Answer(PushRecordsRequest(), cluster_.now(), &lsn, PeerCaller()),
+              HasReason(gossip::kReasonNotAMember));
 }
 
 TEST_F(MarksTest, ARecordThatIsHeldBackBlocksTheMark) {
@@ -229,22 +228,6 @@ TEST_F(MarksTest, ARestartKeepsTheVoteAndTheTokensAndAddsNoHead) {
     EXPECT_TRUE(cluster_.at(1).Admits({version}, Level::kQuorum));
   }
   EXPECT_EQ(LedgerOf(1).heads().size(), 1);
-}
-
-TEST_F(BeforeEpochsTest, AnEmptiedNodeVotesOnlyAfterItHasHeardEveryMember) {
-  cluster_.Kill(2);
-  ASSERT_OK(Await(0, Put(0, "k"), Level::kQuorum));
-  cluster_.Kill(0);
-  Wipe(1);
-  cluster_.Start(2);
-  Rest();
-  EXPECT_THAT(cluster_.at(1).VoteProblem(), HasSubstr("emptied"));
-  EXPECT_THAT(cluster_.Read(1, "k", Level::kQuorum), HasReason(gossip::kReasonLevelUnreachable));
-  EXPECT_THAT(cluster_.Read(2, "k", Level::kQuorum), HasReason(gossip::kReasonLevelUnreachable));
-  cluster_.Start(0);
-  Rest();
-  EXPECT_OK(cluster_.at(2).CheckLevel(Level::kAll));
-  EXPECT_EQ(cluster_.Get(1, "k"), "v");
 }
 
 TEST_F(MarksTest, AnOldCopyIsNoticedAlsoByAPeerThatRestarted) {
@@ -288,7 +271,9 @@ TEST_F(MarksTest, WritesFromBeforeThereWereMarksAreCoveredAfterARound) {
 TEST_F(BeforeEpochsTest, ANodeThatIsAloneTakesItsOwnTokensAndRaisesNoMark) {
   const base::Version missed = Put(0, "missed");
   const base::Version held = Put(0, "held");
-  ASSERT_OK(cluster_.Read(1, "held", Level::kAll));
+  ASSERT_OK_AND_ASSIGN(const storage::Record record,
+                       cluster_.at(0).engine().GetRecord(base::KeyIdOf("held"), nullptr));
+  ASSERT_OK(cluster_.at(1).store().Apply({record}, storage::Atomicity::kEach, cluster_.now()));
   cluster_.Isolate(1, true);
   cluster_.at(1).SetPeers({}, cluster_.now());
   Rest();
@@ -368,7 +353,7 @@ TEST_F(MarksTest, AClientIsToldOfNoWriteThatMayComeToNothing) {
   const base::Hlc floor = replica.engine().last_hlc();
   replica.store().order().Begin(floor);
   storage::Lsn lsn = 0;
-  EXPECT_TRUE(replica.Describe(&lsn).heartbeat->ahead.empty());
+  EXPECT_TRUE(replica.Describe(&lsn).heartbeat.ahead.empty());
   // As a condition that does not hold ends it.
   replica.store().order().End(floor, {}, [](const PushBatch&) { ADD_FAILURE() << "no write"; });
 }

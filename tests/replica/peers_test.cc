@@ -25,7 +25,7 @@ using testing::Lt;
 using testing::SizeIs;
 
 // Three replicas. The test is the network of the first, which the others do not call. They tell no
-// heartbeat, so that each call is of an exchange, a repair or a push.
+// marks, so that each call is of an exchange, a repair or a push.
 class ReplicaPeersTest : public testing::Test {
  protected:
   ReplicaPeersTest() {
@@ -50,9 +50,7 @@ class ReplicaPeersTest : public testing::Test {
       storage::Lsn lsn = 0;
       Replica& peer = cluster_.at(ReplicaCluster::IndexOf(call.endpoint));
       HashInBackground(peer);
-      PeerResponse response = peer.Answer(call.request, now_, &lsn).value();
-      if (auto* exchanged = std::get_if<ExchangeRootsResponse>(&response))
-        exchanged->heartbeat.reset();
+      PeerResponse response = WithoutMarks(peer.Answer(call.request, now_, &lsn).value());
       first().OnReply(call.call_id, std::move(response), {}, now_, outbox);
       RunTasks(first(), now_, outbox);
     }
@@ -123,9 +121,8 @@ TEST_F(ReplicaPeersTest, AnExchangeWithAPeerThatHashesGetsAsLong) {
   SetPeers({"node1"});
   const PeerCall call = Tick().at(0);
   storage::Lsn lsn = 0;
-  PeerResponse response = cluster_.at(1).Answer(call.request, now_, &lsn).value();
+  PeerResponse response = WithoutMarks(cluster_.at(1).Answer(call.request, now_, &lsn).value());
   std::get<ExchangeRootsResponse>(response).responder.settling = true;
-  std::get<ExchangeRootsResponse>(response).heartbeat.reset();
   Outbox outbox;
   first().OnReply(call.call_id, std::move(response), {}, now_, outbox);
   now_ += 2 * first().options().gossip_interval;

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <functional>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -93,10 +94,14 @@ class ReplicaRepairTest : public testing::Test {
   ReplicaCluster cluster_{2};
 };
 
-// With a peer that has no marks, all is left to the tree.
+// Where the peers hear no marks of each other, all is left to the tree.
 class AuditTest : public ReplicaRepairTest {
  protected:
-  AuditTest() { cluster_.SetOld(1, true); }
+  AuditTest() {
+    cluster_.observer = [](size_t, size_t, const PeerRequest&, PeerResponse& response) {
+      response = WithoutMarks(std::move(response));
+    };
+  }
 };
 
 TEST_F(AuditTest, MovesExactlyWhatDiffersBothWays) {
@@ -400,7 +405,7 @@ TEST_F(ReplicaRepairTest, RepairsUnderWayAreBounded) {
     NodeSummary summary{.node_id = ~uint64_t{0} - ReplicaCluster::IndexOf(call.endpoint),
                         .root = base::Sha256(absl::StrCat("root", call.endpoint))};
     Outbox next;
-    cluster.at(0).OnReply(call.call_id, PeerResponse(ExchangeRootsResponse{.responder = summary}),
+    cluster.at(0).OnReply(call.call_id, WithoutMarks(ExchangeRootsResponse{.responder = summary}),
                           WireBytes{}, cluster.now(), next);
     RunTasks(cluster.at(0), cluster.now(), next);
     for (const PeerCall& repair_call : next.calls) {
@@ -411,7 +416,7 @@ TEST_F(ReplicaRepairTest, RepairsUnderWayAreBounded) {
   EXPECT_EQ(repair_count, 2);
 }
 
-TEST_F(ReplicaRepairTest, RepairCallsWaitForWhatTheyShow) {
+TEST_F(AuditTest, RepairCallsWaitForWhatTheyShow) {
   const storage::WriteResult written = cluster_.Put(0, "undurable", "1");
   cluster_.Isolate(1, false);
   std::vector<PeerCall> calls;
@@ -426,7 +431,7 @@ TEST_F(ReplicaRepairTest, RepairCallsWaitForWhatTheyShow) {
       NodeSummary summary{.node_id = ~uint64_t{0}, .root = base::Sha256("stranger")};
       Outbox next;
       cluster_.at(0).OnReply(call.call_id,
-                             PeerResponse(ExchangeRootsResponse{.responder = summary}), WireBytes{},
+                             WithoutMarks(ExchangeRootsResponse{.responder = summary}), WireBytes{},
                              now, next);
       RunTasks(cluster_.at(0), now, next);
       for (PeerCall& repair_call : next.calls) calls.push_back(std::move(repair_call));
@@ -460,12 +465,17 @@ TEST_P(HostileAnswerTest, EndsTheRepair) {
     ++hostile_count;
     return GetParam().make(request);
   };
-  Heal();
+  // The error is shown only until the roots are equal, which the other node's audit may bring
+  // about.
+  absl::Status error;
+  cluster_.Isolate(1, false);
+  for (int step = 0; step < 300; ++step) {
+    cluster_.Run(absl::Milliseconds(10));
+    error.Update(cluster_.Seen(0, 1).repair_error);
+    error.Update(cluster_.Seen(1, 0).repair_error);
+  }
   ASSERT_GT(hostile_count, 0);
   EXPECT_GT(Sum(cluster_, 2).failed_repair_count, 0);
-  const absl::Status error_0 = cluster_.Seen(0, 1).repair_error;
-  const absl::Status error_1 = cluster_.Seen(1, 0).repair_error;
-  const absl::Status error = error_0.ok() ? error_1 : error_0;
   EXPECT_THAT(error, StatusIs(absl::StatusCode::kInvalidArgument));
   EXPECT_EQ(base::ReasonOf(error), base::kReasonMessageInvalid);
   for (size_t index = 0; index < 2; ++index) {

@@ -295,18 +295,6 @@ TEST_F(SerialTest, ANodeThatStopsEndsTheCallsThatWaitForALeader) {
   EXPECT_THAT(waits, Optional(HasReason(gossip::kReasonLevelUnreachable)));
 }
 
-TEST(SerialWithoutEpochTest, AMemberThatIsTooOldIsNamed) {
-  ReplicaCluster cluster(3);
-  cluster.SetWithoutEpochs(2);
-  cluster.Run(absl::Seconds(10));
-  SerialFixture::Answer answer;
-  ServeSerial(cluster.service(0), {.key = "k", .timeout = absl::Seconds(1)},
-              [&answer](auto result) { answer = std::move(result); });
-  cluster.Step();
-  ASSERT_THAT(answer, Optional(HasReason(gossip::kReasonMemberOld)));
-  EXPECT_THAT(answer->status().message(), testing::HasSubstr("node2"));
-}
-
 TEST(SerialWithoutEpochTest, ANodeAloneFoundsOneAndLeads) {
   ReplicaCluster cluster(0);
   cluster.Start(cluster.AddNode());

@@ -58,7 +58,7 @@ class ReplicaThreadsTest : public testing::Test {
           EXPECT_OK(replica.engine().Flush(storage::Engine::FlushMode::kSync));
           storage::Lsn lsn = 0;
           Replica& peer = *replicas_[ReplicaCluster::IndexOf(call.endpoint)];
-          auto response = peer.Answer(call.request, now, &lsn);
+          auto response = peer.Answer(call.request, now, &lsn, replica.caller());
           EXPECT_OK(peer.engine().Flush(storage::Engine::FlushMode::kSync));
           replica.OnReply(call.call_id, std::move(response), WireBytes{}, now, next);
         }

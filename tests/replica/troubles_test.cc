@@ -13,6 +13,7 @@
 #include "base/key_id.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
+#include "gossip/condition.h"
 #include "gtest/gtest.h"
 #include "node/replica/replica.h"
 #include "storage/entry.h"
@@ -132,7 +133,9 @@ TEST_F(TroublesTest, EachMemberNamesWhatIsWrongWithAnother) {
   EXPECT_THAT(ProblemsOf(0), HasSubstr("the disk of name2 reports errors"));
   EXPECT_THAT(ProblemsOf(0), HasSubstr("the disk of name2 is nearly full"));
   EXPECT_THAT(ProblemsOf(1), HasSubstr("the certificate of name2 ends on"));
-  EXPECT_THAT(ProblemsOf(2), HasSubstr("read 7.log: Input/output error"));
+  EXPECT_THAT(cluster_.at(2).FitnessAt(cluster_.now()).conditions,
+              testing::Contains(testing::Field(&gossip::Condition::detail,
+                                               HasSubstr("read 7.log: Input/output error"))));
 }
 
 TEST_F(TroublesTest, StartingOverIsAdvisedOnlyWhileAMajorityHasNoVersionsFromTheFuture) {

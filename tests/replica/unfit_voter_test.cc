@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
+#include "gossip/condition.h"
 #include "gossip/members/fitness.h"
 #include "gtest/gtest.h"
 #include "node/store/disk_watch.h"
@@ -36,11 +37,16 @@ class UnfitVoterTest : public SerialFixture {
     EXPECT_FALSE(Can(leader_, gossip::Duty::kLead));
     EXPECT_FALSE(Can(leader_, gossip::Duty::kTakeClients));
     EXPECT_NE(Elect(nodes_[1])[0], leader_);
+    const auto names = [words](absl::string_view name) {
+      return testing::Contains(testing::StartsWith(absl::StrCat("the disk of ", name, " ", words)));
+    };
+    std::vector<std::string> own;
+    const gossip::Fitness fitness = cluster_.at(leader_).FitnessAt(cluster_.now());
+    for (const gossip::Condition& each : fitness.conditions) own.push_back(Describe(each));
+    EXPECT_THAT(own, names("this node"));
     for (const size_t node : nodes_) {
-      const std::string name = node == leader_ ? "this node" : absl::StrCat("name", leader_);
-      EXPECT_THAT(
-          ViewOf(node).problems,
-          testing::Contains(testing::StartsWith(absl::StrCat("the disk of ", name, " ", words))));
+      if (node == leader_) continue;
+      EXPECT_THAT(ViewOf(node).problems, names(absl::StrCat("name", leader_)));
     }
   }
 
@@ -54,7 +60,7 @@ class UnfitVoterTest : public SerialFixture {
         told->heartbeat.busy_step = step;
       }
       if (auto* told = std::get_if<ExchangeRootsResponse>(&response)) {
-        told->heartbeat->busy_step = step;
+        told->heartbeat.busy_step = step;
       }
     };
   }

@@ -2,6 +2,7 @@
 """Who docs/security.md says might do what, each trying it on a node."""
 
 import contextlib
+import functools
 import os
 import socket
 import subprocess
@@ -119,6 +120,33 @@ class CertificateTest(harness.TestCase):
     self.assertIn("127.0.0.2", got.error)
 
 
+def crc32c(data: bytes) -> int:
+  crc = 0xFFFFFFFF
+  for byte in data:
+    crc ^= byte
+    for _ in range(8):
+      crc = (crc >> 1) ^ (0x82F63B78 if crc & 1 else 0)
+  return crc ^ 0xFFFFFFFF
+
+
+class PeerChannel:
+  """A channel whose unary calls name their caller and begin with a checksum, as a peer's do."""
+
+  def __init__(self, channel: grpc.Channel, node_id: int):
+    self._channel = channel
+    self._metadata = [("slipstream-node", f"{node_id:016x}")]
+    self.stream_stream = channel.stream_stream
+
+  def unary_unary(self, method: str, request_serializer, **options):
+
+    def serialize(request) -> bytes:
+      message = request_serializer(request)
+      return b"\xfd\x7f" + crc32c(message).to_bytes(4, "little") + message
+
+    call = self._channel.unary_unary(method, serialize, **options)
+    return functools.partial(call, metadata=self._metadata)
+
+
 class ClientTest(harness.TestCase):
   """Clients and peers that are let in, and ask for what they should not."""
 
@@ -129,7 +157,9 @@ class ClientTest(harness.TestCase):
     self.addCleanup(channel.close)
     self.kv = kv_pb2_grpc.KvServiceStub(channel)
     self.admin = admin_pb2_grpc.AdminServiceStub(channel)
-    self.peer = peer_pb2_grpc.PeerServiceStub(channel)
+    # Only a member may push, and the node is the only one.
+    node_id = self.admin.Status(admin_pb2.StatusRequest(), timeout=SECONDS_MAX).node_id
+    self.peer = peer_pb2_grpc.PeerServiceStub(PeerChannel(channel, node_id))
 
   def put(self, key: bytes, value: bytes):
     return self.kv.Put(kv_pb2.PutRequest(key=key, value=value), timeout=SECONDS_MAX)
@@ -142,6 +172,7 @@ class ClientTest(harness.TestCase):
     with self.assertRaises(grpc.RpcError) as refused:
       call(request, timeout=SECONDS_MAX)
     self.assertEqual(refused.exception.code(), code, refused.exception)
+    self.assertNotIn("damaged on its way", refused.exception.details())
 
   def test_keys_and_messages_that_are_too_long(self):
     for length, code in ((4097, grpc.StatusCode.INVALID_ARGUMENT),

@@ -37,7 +37,6 @@ NodeHost::NodeHost(size_t index, const NodeConfig& config, World* world, base::R
       options_(config.replica),
       flush_delay_max_(config.flush_delay_max),
       scrubs_(config.scrubs),
-      has_epochs_(config.has_epochs),
       read_time_(config.read_time),
       step_time_(config.step_time),
       world_(world),

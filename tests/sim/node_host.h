@@ -52,7 +52,6 @@ struct NodeConfig {
   absl::Duration read_time;                                // Of one read of the disk.
   // Of the processor, for a call that it answers and for a step of its protocol path.
   absl::Duration step_time = {};
-  bool has_epochs = true;  // Else it tells its peers what a version without them would.
 };
 
 enum class Death {
@@ -206,7 +205,6 @@ class NodeHost {
   node::ReplicaOptions options_;
   const absl::Duration flush_delay_max_;
   const bool scrubs_;
-  const bool has_epochs_;
   const absl::Duration read_time_;
   const absl::Duration step_time_;
   World* const world_;

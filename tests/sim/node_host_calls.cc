@@ -14,7 +14,6 @@
 #include "base/error_reason.h"
 #include "gossip/contact.h"
 #include "gossip/marks/disk_state.h"
-#include "gossip/marks/features.h"
 #include "merkle/reconcile_message.h"
 #include "node/messages/group_answer.h"
 #include "node/messages/peer_messages.h"
@@ -57,13 +56,6 @@ absl::Status Refusal(size_t kind) {
   return base::WithReason(refusal, node::kReasonNotSent);
 }
 
-void LeaveOutEpochs(node::PeerResponse& response) {
-  if (auto* const asked = std::get_if<node::AskStandingResponse>(&response))
-    asked->heartbeat.progress = gossip::ProgressWithoutEpochs();
-  if (auto* const exchanged = std::get_if<node::ExchangeRootsResponse>(&response))
-    exchanged->heartbeat->progress = gossip::ProgressWithoutEpochs();
-}
-
 }  // namespace
 
 NodeHost* NodeHost::Reach(const std::string& endpoint) const {
@@ -104,7 +96,7 @@ void NodeHost::Call(node::PeerCall call, OnReply on_reply) {
                 });
                 Record("request", call.call_id, peer, absl::StrCat(kind, " ", base::Crc32c(bytes)));
                 node::PeerCaller caller = replica_->caller();
-                if (has_epochs_) caller.scope = call.scope;
+                caller.scope = call.scope;
                 world_->network.Send(
                     index_, peer, DuplicatesOf(kind),
                     [from = index_, caller, to = hosts_[peer], life = life_, call_id = call.call_id,
@@ -150,7 +142,6 @@ void NodeHost::OnRequest(size_t from, const node::PeerCaller& caller, uint64_t l
           "protocol",
           absl::StrCat("node ", index_, " refuses a peer: ", response.status().ToString()));
     }
-    if (response.ok() && !has_epochs_) LeaveOutEpochs(*response);
     ForEachRecord(*request, [this](const storage::Record& record) {
       world_->Tell(&Checker::OnRecordReceived, index_, record);
     });

@@ -159,8 +159,8 @@ SimulationConfig DrawFixedConfig(Kind kind, base::Random& rng) {
              rng.OneIn(3)) {
     config.absence = static_cast<Absence>(rng.Below(3));
   }
-  const bool has_epochs = !rng.OneIn(3);
-  for (NodeConfig& node : config.nodes) node.has_epochs = has_epochs;
+  // A spare draw: one more or less here changes the run of each seed that a test or a mutant names.
+  rng.Below(3);
   return config;
 }
 
@@ -249,7 +249,6 @@ void AddSerialClients(SimulationConfig& config, base::Random& rng) {
   // After these the calls are not judged: checkers/tolerance.h.
   if (!rng.OneIn(4)) config.nemesis.weights.old_copy = config.nemesis.weights.clone = 0;
   config.fault_duration = std::max(config.fault_duration, kSerialDurationMin);
-  for (NodeConfig& node : config.nodes) node.has_epochs = true;
 }
 
 void FocusOnLeader(SimulationConfig& config, base::Random& rng) {

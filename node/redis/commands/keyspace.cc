@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status_macros.h"
-#include "gossip/marks/features.h"
 #include "node/redis/commands/errors.h"
 #include "node/service/operation.h"
 
@@ -127,10 +126,6 @@ void Keyspace::PutString(absl::string_view name, std::string value, int64_t expi
 void Keyspace::PutElements(absl::string_view name, std::string value, Expiry expiry) {
   const Type type = TypeOf(value);
   if (value == EmptyValue(type)) return Delete(name);
-  if ((type == Type::kList || type == Type::kSortedSet) &&
-      !gossip::KnowsRedisLists(shared_.service->replica->view()->oldest_protocol)) {
-    return update_.Fail(Refusal("ERR lists and sorted sets need version 0.5.0 on all members"));
-  }
   if (expiry == Expiry::kKept) NoteIfShared(UseKey(name));
   const bool is_large = value.size() > update_.limits().value_bytes_max / 2;
   Put(name, std::move(value),

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/digest.h"
-#include "gossip/marks/features.h"
+#include "gossip/marks/level.h"
 #include "node/redis/format/key_rules.h"
 #include "node/redis/format/resp.h"
 #include "node/redis/format/stored_value.h"
@@ -219,11 +219,8 @@ void Session::KeepAlive(int64_t lifetime_ms) {
 
 void Session::MoveDeadline(int64_t lifetime_ms) {
   // A save at another node may have a longer reserve than the value that is here.
-  const absl::optional<gossip::Protocol> common =
-      update_.service().replica->view()->common_protocol;
-  const bool may_be_long = common.has_value() && gossip::KnowsLongDeadlines(*common);
   update_.Put(keys_[kDeadline], absl::StrCat(now_ms_ + lifetime_ms, " ", lifetime_ms),
-              std::max(saved_until_ms_, may_be_long ? now_ms_ + kLongDeadlineMs : 0));
+              std::max(saved_until_ms_, now_ms_ + kLongDeadlineMs));
 }
 
 }  // namespace slipstream::node::redis

@@ -63,8 +63,7 @@ absl::StatusOr<WatchPlan> PlanWatch(Replica& replica, const WatchRequest& reques
 }
 
 WatchRun::WatchRun(Replica* replica, WatchPlan plan, absl::AnyInvocable<void()> wake)
-    : replica_(*replica),
-      range_mark_(RangeMarkOf(plan.options.range)),
+    : range_mark_(RangeMarkOf(plan.options.range)),
       watcher_(&replica->store(), std::move(plan.options), std::move(wake)) {}
 
 absl::StatusOr<WatchPage> WatchRun::Next(const ReadView& view) {
@@ -86,9 +85,7 @@ absl::StatusOr<WatchPage> WatchRun::Next(const ReadView& view) {
   if (has_gap || !damage.is_empty())
     page.next_turn = std::min(page.next_turn, view.now() + (has_gap ? kGapPeriod : kDamagePeriod));
   page.is_current = page.is_current && !has_gap;
-  if (page.token.has_value() && GivesRangeMarks(replica_)) {
-    page.token->Add(base::Version{range_mark_, kRangeActor});
-  }
+  if (page.token.has_value()) page.token->Add(base::Version{range_mark_, kRangeActor});
   return page;
 }
 

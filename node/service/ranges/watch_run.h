@@ -53,7 +53,6 @@ class WatchRun {
   size_t expiry_bytes() const { return watcher_.expiry_bytes(); }
 
  private:
-  Replica& replica_;
   const uint64_t range_mark_;
   Watcher watcher_;
   Shortfall shortfall_ = Shortfall::kNone;  // Of the last page.

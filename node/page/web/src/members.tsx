@@ -18,7 +18,6 @@ const NOT_READY: Partial<Record<Seat["phase"], string>> = {
   transferring: "not ready: copying",
   recovering: "not ready: recovering",
   stale: "not ready: stale",
-  old: "not ready: earlier version",
 };
 
 /** Shows nothing of a ready voter that is not the leader. */

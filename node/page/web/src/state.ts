@@ -43,7 +43,7 @@ export interface Serving {
 export interface Seat {
   role: "voter" | "non-voter" | "joining" | "outside";
   /** Unknown without an epoch, and of a member that does not answer. */
-  phase: "unknown" | "ready" | "transferring" | "recovering" | "stale" | "old";
+  phase: "unknown" | "ready" | "transferring" | "recovering" | "stale";
 }
 
 export interface Collection {
