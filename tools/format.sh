@@ -14,13 +14,32 @@ esac
 
 # The tree may belong to another user, as in a container; git is only asked to read it.
 files=$(git -c safe.directory='*' ls-files --cached --others --exclude-standard -- '*.cc' '*.h')
+kept=$(grep --invert-match '^#' .clang-format-kept | cut --delimiter=: --fields=1)
+
+# Prints the flags that select all lines of a file but those in .clang-format-kept.
+lines_to_format() {
+  awk -v file="$1" -v first=1 '
+    function print_range(last) { if (first <= last) print "--lines=" first ":" last }
+    NR == FNR { kept[$0]; next }
+    (file ":" $0) in kept { print_range(FNR - 1); first = FNR + 1 }
+    END { print_range(FNR) }' .clang-format-kept "$1"
+}
+
 status=0
+whole_files=()
 while IFS= read -r file; do
   # A deleted file stays in git's list until it is staged.
-  [[ ! -f $file ]] || echo "$file"
-done <<<"$files" |
+  [[ -f $file ]] || continue
+  if [[ $'\n'$kept$'\n' == *$'\n'"$file"$'\n'* ]]; then
+    mapfile -t lines < <(lines_to_format "$file")
+    clang-format-22 "${clang_format[@]}" "${lines[@]}" "$file" || status=1
+  else
+    whole_files+=("$file")
+  fi
+done <<<"$files"
+printf '%s\n' "${whole_files[@]}" |
   xargs --delimiter='\n' --max-args=50 --max-procs="$(nproc)" \
-    clang-format-14 "${clang_format[@]}" || status=1
+    clang-format-22 "${clang_format[@]}" || status=1
 
 buf=tools/buf/node_modules/.bin/buf
 if [[ -x $buf ]]; then
