@@ -222,32 +222,42 @@ def slipstream_cc_test(
         **kwargs
     )
 
-def slipstream_sh_test(name, sample = False, shorter_in_ci = {}, tags = [], **kwargs):
+def slipstream_sh_test(name, sample = False, shorter = {}, alone = False, tags = [], **kwargs):
     """A test that is a program or a script.
 
     Args:
       sample: if True, the test needs --all, and the plain tools/test.sh runs NAME_sample_test. That
         is the same program with SLIPSTREAM_TEST_SAMPLE set: see base/testing/sample.h, and main()
         in tests/harness/case.py.
-      shorter_in_ci: variables with which --all runs the test, as NAME_ci_test. The test itself then
+      shorter: variables with which --all runs the test, as NAME_shorter_test. The test itself then
         needs --release.
+      alone: if True, the cases with @harness.alone are a test of their own, NAME_alone_test.
     """
+    stem = name[:-len("_test")]
+    tier = ["release_only"] if shorter else ["all_only"] if sample else []
+    env = {"SLIPSTREAM_TEST_ALONE": "none"} if alone else {}
     if sample:
         sh_test(
-            name = name[:-len("_test")] + "_sample_test",
-            env = {"SLIPSTREAM_TEST_SAMPLE": "1"},
+            name = stem + "_sample_test",
+            env = dict(env, SLIPSTREAM_TEST_SAMPLE = "1"),
             tags = _with_tier(tags + ["sample"]),
             **dict(kwargs, shard_count = None)
         )
-    if shorter_in_ci:
+    if shorter:
         sh_test(
-            name = name[:-len("_test")] + "_ci_test",
-            env = shorter_in_ci,
+            name = stem + "_shorter_test",
+            env = dict(env, **shorter),
             tags = _with_tier(tags + ["all_only"]),
             **kwargs
         )
-    tier = ["release_only"] if shorter_in_ci else ["all_only"] if sample else []
-    sh_test(name = name, tags = _with_tier(tags + tier), **kwargs)
+    if alone:
+        sh_test(
+            name = stem + "_alone_test",
+            env = {"SLIPSTREAM_TEST_ALONE": "only"},
+            tags = _with_tier(tags + tier + ["solo"]),
+            **kwargs
+        )
+    sh_test(name = name, env = env, tags = _with_tier(tags + tier), **kwargs)
 
 def _python_program(srcs, args, data):
     """Returns the attributes of a rule that runs the one file in srcs through tests/python.sh."""

@@ -153,7 +153,7 @@ struct StateCounts {
   int different = 0;
 };
 
-// CI crashes at every call too, but checks only some of the states that each may leave.
+// The shorter test crashes at every call too, but checks only some of the states of each.
 uint64_t StateStride() {
   return std::getenv("SLIPSTREAM_FEWER_CRASH_STATES") != nullptr ? 5 : Stride();
 }

@@ -49,6 +49,7 @@ class FailoverTest(scenario.DriverTestCase):
     self.n3.kill()
     self.assertEqual(db.value_of("n"), "1")
 
+  @harness.alone
   def test_a_frozen_node_costs_a_share_of_the_timeout_once(self):
     db = self.client(*self.nodes, level="quorum")
     db.put(key="k", value="1")
@@ -56,7 +57,7 @@ class FailoverTest(scenario.DriverTestCase):
     db.put(key="k", value="2", timeout=PATIENT_SECONDS)
     begin = time.monotonic()
     self.assertEqual(db.value_of("k", timeout=3 * SECONDS_MAX), "2")
-    self.assertLess(time.monotonic() - begin, 5, "only keepalive has ended a wait for n1")
+    self.assert_in_time(time.monotonic() - begin, 5, "a read that must not wait for n1")
 
   def test_keepalive_ends_the_wait_for_a_frozen_node_long_before_the_deadline(self):
     db = self.client(*self.nodes)
@@ -72,6 +73,7 @@ class FailoverTest(scenario.DriverTestCase):
       other.incr(key="n", timeout=SHORT_SECONDS)
     self.assertEqual(idle.incr(key="n", level="one", timeout=PATIENT_SECONDS), "1")
 
+  @harness.alone
   def test_every_call_ends_by_its_deadline(self):
     db = self.client(*self.nodes, timeout=SHORT_SECONDS)
     for node in self.nodes:
@@ -86,7 +88,7 @@ class FailoverTest(scenario.DriverTestCase):
     for op, call in calls.items():
       with self.subTest(op), self.assert_fails("Unavailable", "UNREACHABLE"):
         call.result(SECONDS_MAX)
-    self.assertLess(time.monotonic() - begin, 4 * SHORT_SECONDS)
+    self.assert_in_time(time.monotonic() - begin, 4 * SHORT_SECONDS)
 
   def test_in_a_partition_one_goes_on_and_higher_levels_find_the_majority(self):
     self.cut_off(self.n1)

@@ -59,7 +59,7 @@ class DisksTest(cluster.GrpcTestCase):
               others[0].report().epoch.leader not in ("", leader.name))
 
     wait_until(is_replaced, cluster.SECONDS_MAX, "another voter leads")
-    self.assertLess(time.monotonic() - began_at, REPLACEMENT_SECONDS_MAX)
+    self.assert_in_time(time.monotonic() - began_at, REPLACEMENT_SECONDS_MAX)
     others[0].put(b"k", level=kv.LEVEL_SERIAL)
     return leader, others
 

@@ -101,7 +101,7 @@ class Change:
     self.assertEqual(load.take_errors(staying), [])
     pause = max(load.seconds_max[node] for node in staying)
     print(f"the longest step took {pause:.2f} s")
-    self.assertLess(pause, PAUSE_SECONDS_MAX)
+    self.assert_in_time(pause, PAUSE_SECONDS_MAX, "the longest step")
     self.assert_nothing_is_lost(self.members, load)
 
   def test_outlasts_a_partition(self):

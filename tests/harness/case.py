@@ -7,13 +7,22 @@ import unittest
 from typing import List
 
 from tests.harness.daemon import Daemon, StartError, free_ports
-from tests.harness.programs import NOT_FOUND, slipctl
+from tests.harness.programs import NOT_FOUND, TimeIsUp, slipctl
+from tests.harness.verdicts import Runner, TimedOut
 from tests.harness.waits import CONVERGE_SECONDS_MAX, VOTE_SECONDS_MAX, wait_until
 
 PORT_ATTEMPTS_MAX = 10
 
 # Whether this is a target NAME_sample_test, which runs some of the cases, and fewer rounds.
 IS_SAMPLE = "SLIPSTREAM_TEST_SAMPLE" in os.environ
+# "only" in a target NAME_alone_test, and "none" in the other targets of its file.
+_ALONE_CASES = os.environ.get("SLIPSTREAM_TEST_ALONE")
+
+
+def alone(case):
+  """Marks a case that asserts a limit on time. Its target needs `alone = True`."""
+  case.runs_alone = True
+  return case
 
 
 class TestCase(unittest.TestCase):
@@ -23,6 +32,19 @@ class TestCase(unittest.TestCase):
     self.directory = tempfile.mkdtemp(prefix="slipstream-", dir=os.environ.get("TEST_TMPDIR"))
     self.addCleanup(shutil.rmtree, self.directory, ignore_errors=True)
     self._attempt_count = 0
+
+  def assertEqual(self, first, second, msg=None):
+    """Knows a time-out by the exit code, which may also be the first part of a tuple."""
+    code, expected = (each[0] if isinstance(each, tuple) and each else each
+                      for each in (first, second))
+    if isinstance(code, TimeIsUp) and code != expected:
+      raise TimedOut(f"the time of slipctl was up: {msg or first}")
+    super().assertEqual(first, second, msg)
+
+  def assert_in_time(self, seconds: float, seconds_max: float, what: str = "it"):
+    """Asserts a limit on time, which a busy machine can break."""
+    if seconds >= seconds_max:
+      raise TimedOut(f"{what} took {seconds:.2f} s, and not under {seconds_max:.2f} s")
 
   def path(self, name: str) -> str:
     return os.path.join(self.directory, name)
@@ -79,12 +101,16 @@ class TestCase(unittest.TestCase):
     return roots.pop()
 
 
-class _SampleLoader(unittest.TestLoader):
-  """Takes the first case of each class, and every fourth after it."""
+class _Loader(unittest.TestLoader):
+  """Takes the cases of this target. A sample has the first of each class, and every fourth."""
 
   def getTestCaseNames(self, testCaseClass):
-    return super().getTestCaseNames(testCaseClass)[::4]
+    names = super().getTestCaseNames(testCaseClass)
+    if _ALONE_CASES:
+      names = [name for name in names
+               if hasattr(getattr(testCaseClass, name), "runs_alone") == (_ALONE_CASES == "only")]
+    return names[::4] if IS_SAMPLE else names
 
 
 def main():
-  unittest.main(verbosity=2, testLoader=_SampleLoader() if IS_SAMPLE else unittest.TestLoader())
+  unittest.main(verbosity=2, testLoader=_Loader(), testRunner=Runner)

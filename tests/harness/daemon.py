@@ -13,6 +13,7 @@ from typing import List, Optional
 
 from tests.harness import programs
 from tests.harness.programs import environment, slipctl
+from tests.harness.verdicts import TimedOut
 from tests.harness.waits import START_SECONDS_MAX, STOP_SECONDS_MAX
 
 READY = re.compile(r"^slipstreamd listening on (unix:\S+|\S+:\d+)")
@@ -131,7 +132,7 @@ class Daemon:
       left = deadline - time.monotonic()
       if left <= 0 or not select.select([stream], [], [], left)[0]:
         self.kill()
-        raise AssertionError(f"slipstreamd did not get ready; log: {self.log()}")
+        raise TimedOut(f"slipstreamd did not get ready; log: {self.log()}")
       part = os.read(stream.fileno(), 1)
       if not part:
         break

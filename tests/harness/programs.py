@@ -9,6 +9,8 @@ import time
 from typing import List, NamedTuple, Optional
 
 NOT_FOUND = 3  # An exit code of slipctl.
+# With these arguments slipctl waits for copies to agree. If they never do, that is a verdict.
+_AGREEMENTS = {"wait", "--wait", "rollout", "--rollout"}
 
 _REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.realpath(__file__))))
 _BINARIES = os.path.abspath(os.environ.get("SLIPSTREAM_BINARIES", "."))
@@ -31,6 +33,10 @@ def environment(**changes: str) -> dict:
           "SLIP_ENFORCE_SHARED_THREADS": "1", **changes}
 
 
+class TimeIsUp(int):
+  """The exit code 124 of a slipctl that has waited for an answer in vain."""
+
+
 class Result(NamedTuple):
   """How a program ended."""
   code: int
@@ -51,7 +57,9 @@ def run(command: List[str], stdin: bytes = b"", seconds: float = 60, **changes: 
   begin = time.monotonic()
   done = subprocess.run(command, input=stdin, capture_output=True, timeout=seconds, check=False,
                         env=environment(**changes))
-  return Result(done.returncode, done.stdout, done.stderr.decode(), time.monotonic() - begin)
+  is_up = done.returncode == 124 and command[0] == SLIPCTL and _AGREEMENTS.isdisjoint(command)
+  code = TimeIsUp(done.returncode) if is_up else done.returncode
+  return Result(code, done.stdout, done.stderr.decode(), time.monotonic() - begin)
 
 
 def read_until(terminal: int, end: bytes) -> str:

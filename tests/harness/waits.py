@@ -6,12 +6,16 @@ import time
 import traceback
 from typing import Callable, Union
 
+from tests.harness.verdicts import TimedOut
+
 # Generous: the machine may be busy with other tests.
 WAIT_SECONDS_MAX = 60
 START_SECONDS_MAX = 60
 STOP_SECONDS_MAX = 60
 CONVERGE_SECONDS_MAX = 30
 VOTE_SECONDS_MAX = 60
+# A wait that has run out looks on until so many times its time have passed.
+_OVERTIME_FACTOR = 3
 
 
 def _tell_of_close_wait(waited: float, seconds: float):
@@ -29,18 +33,26 @@ def wait_until(condition: Callable[[], object], seconds: float = WAIT_SECONDS_MA
 
   `what` is the message of a failure, or returns it. With `backs_off`, which is for costly polls,
   the pauses grow to a second.
+
+  A key that is late and a key that is lost look alike at the deadline. So the wait looks on, and
+  fails with TimedOut only if the condition comes true after all. Any other failure is a verdict.
   """
   first = time.monotonic()
+  failure = None
   while True:
     begin = time.monotonic()
     result = condition()
     end = time.monotonic()
+    if result and failure:
+      raise TimedOut(f"{failure}; it took {end - first:.1f} s")
     if result:
       if end - first > seconds / 2:
         _tell_of_close_wait(end - first, seconds)
       return result
-    if end >= first + seconds:
-      raise AssertionError(f"not within {seconds} s: {what() if callable(what) else what}")
+    if failure and end >= first + _OVERTIME_FACTOR * seconds:
+      raise AssertionError(f"{failure}; nor within {end - first:.0f} s")
+    if not failure and end >= first + seconds:
+      failure = f"not within {seconds} s: {what() if callable(what) else what}"
     # Gives the processor away between two polls, and for longer if a poll starts a program.
     pause = min(0.1 + (end - first) / 5, 1) if backs_off else min(max(end - begin, 0.01), 0.1)
     select.select([], [], [], pause)

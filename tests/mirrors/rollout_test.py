@@ -220,7 +220,7 @@ class RolloutTest(edges.MirrorTestCase):
       try:
         harness.wait_until(lambda: host.serves(version), SECONDS_MAX, f"nginx serves {version}")
       except AssertionError as error:
-        raise AssertionError(f"{error}\n{host.log()}") from None
+        raise type(error)(f"{error}\n{host.log()}") from None
       self.assertEqual(self.versions.get(fingerprint_of(host.home / "nginx")), version)
 
   def look_until(self, end: threading.Event) -> set:

@@ -44,13 +44,14 @@ class DistanceTest(ports.RedisTestCase):
                     and self.far.pipeline("multi", "get n", "incr m", "exec")
                     and "several nodes" not in self.nodes[2].log())
 
+  @harness.alone
   def test_a_pipeline_shares_its_round_trips(self):
     count = 400
     for form, reply in (("get session:%d", None), ("del session:%d", 0),
                         ("setex session:%d 600 ada", "+OK"), ("del session:%d", 1)):
       began_at = time.monotonic()
       self.assertEqual(set(self.far.pipeline(*(form % number for number in range(count)))), {reply})
-      self.assertLess(time.monotonic() - began_at, count * ROUND_TRIP_SECONDS / 4, form)
+      self.assert_in_time(time.monotonic() - began_at, count * ROUND_TRIP_SECONDS / 4, form)
 
   def test_a_node_that_stops_hands_its_last_writes_over_or_warns(self):
     value = os.urandom(1000)

@@ -129,7 +129,7 @@ class Running:
     try:
       wait_until(lambda: part in self.read(stream), what=repr(part))
     except AssertionError as error:
-      raise AssertionError(f"{error}; slipctl said: {self.read('error')}") from None
+      raise type(error)(f"{error}; slipctl said: {self.read('error')}") from None
     return self.read(stream)
 
 

@@ -27,6 +27,7 @@ class LongLinkTest(SlipctlTestCase):
     links = [self.relay(node.endpoint, round_trip_seconds=1) for _ in range(40)]
     self.expect(OK, links, "put", "a", "1", "--timeout=20s")
 
+  @harness.alone
   def test_imports_at_quorum_in_few_round_trips(self):
     nodes, links, tls = self.linked_cluster()
     pairs = "".join(f"key{number}\t{'v' * 100}\n" for number in range(50_000)).encode()
@@ -41,7 +42,7 @@ class LongLinkTest(SlipctlTestCase):
 
     # The first says how busy the machine is. Some ten round trips are needed.
     near_ms = import_ms(0)
-    self.assertLess(import_ms(400), 3 * near_ms + 30 * 400)
+    self.assert_in_time(import_ms(400) / 1000, 3 * near_ms / 1000 + 30 * 0.4)
     self.expect(OK, nodes[1], tls, "get", "key49999", "--level=quorum")
 
 

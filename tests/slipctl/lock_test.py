@@ -224,6 +224,7 @@ class NodeTest(SlipctlTestCase):
     self.assertIn("no longer held", result.error)
     self.expect(OK, self.node, "get", "job")
 
+  @harness.alone
   def test_ends_the_command_before_the_lock_expires_if_the_node_or_slipctl_stands_still(self):
     silent = self.daemon("silent").start()
     nodes = (self.node, silent)

@@ -15,6 +15,7 @@ from tests.faults.table.promises import Phase, Promise
 from tests.faults.table.routines import Routine
 from tests.faults.table.sites import DAY, DOWNLOAD, FOLDER, HOUR, UPLOAD, Site
 from tests.faults.table.workload import DATA, HELD_LOCK, PRECIOUS, Workload
+from tests.harness import verdicts
 
 # An accident lasts so long at least.
 _GRACE_COUNT = 6
@@ -54,7 +55,7 @@ class Judge:
   """It goes on after a failure, so that one run shows all that is wrong."""
 
   def __init__(self, site: Site, workload: Workload, patience_seconds: float):
-    self.failures: Dict[str, str] = {}  # By the step and the name of the check.
+    self.failures: Dict[str, Exception] = {}  # By the step and the name of the check.
     self._site, self._workload, self._promises = site, workload, workload.promises
     self._patience_seconds = patience_seconds
     self._operator = Operator(site, workload)
@@ -99,8 +100,9 @@ class Judge:
         check(self._seconds())
         self._say(f"{step}, {name}: ok")
       except (AssertionError, Refusal) as error:
-        self.failures[f"{step}, {name}"] = str(error)
+        self.failures[f"{step}, {name}"] = error
         self._say(f"{step}, {name}: FAILED: {error}")
+        verdicts.tell_of_failure(name, error)
 
   def _seconds(self) -> float:
     return _SHORT_SECONDS if self.failures else self._patience_seconds

@@ -32,7 +32,7 @@ def restart(site: Site, workload: Workload, seconds: float) -> Iterator[str]:
   try:
     wait_until_none(lambda: Commands(site, workload).unserved(first, then, AT_A_MAJORITY), seconds)
   except AssertionError as error:
-    raise AssertionError(f"the gate has let {peer} stop, and {error}") from None
+    raise type(error)(f"the gate has let {peer} stop, and {error}") from None
   finally:
     peer.start()
   workload.serve(site.sound_voters, seconds)

@@ -5,7 +5,6 @@ import argparse
 import concurrent.futures
 import os
 import random
-import shutil
 import subprocess
 import sys
 import time
@@ -35,7 +34,7 @@ from tests.faults.table.shops import (TILL_ACCIDENTS, at_a_till, till_gets_a_new
                                       till_gets_an_old_copy)
 from tests.faults.table.sites import SECONDS_MAX, UPLOAD, Needs, Site, Struck
 from tests.faults.table.workload import Workload
-from tests.harness import network
+from tests.harness import network, verdicts
 
 LONE, VOTER, LEADER, EDGE, ALL = Struck
 
@@ -208,7 +207,6 @@ class CellTest(harness.TestCase):
   def runTest(self):
     cell = self._cell
     print(f"\n{cell.name} strikes {cell.struck.value}, and may lose {cell.may_lose.words}")
-    self.addCleanup(self._keep_logs)
     with Site(Path(self.directory), cell.struck, getattr(cell.accident, "needs", Needs())) as site:
       site.start()
       workload = Workload(site, cell.may_lose)
@@ -216,12 +214,9 @@ class CellTest(harness.TestCase):
       judge = Judge(site, workload, self._patience_seconds)
       judge.judge(cell.accident(site, workload), cell.routine)
     if judge.failures:
-      self.fail("\n".join(f"{check}: {failure}" for check, failure in judge.failures.items()))
-
-  def _keep_logs(self):
-    if outputs := os.environ.get("TEST_UNDECLARED_OUTPUTS_DIR"):
-      for log in Path(self.directory).glob("*.log"):
-        shutil.copy(log, Path(outputs, f"{self._cell.name}-{log.name}"))
+      is_late = all(map(verdicts.is_time_out, judge.failures.values()))
+      raise (verdicts.TimedOut if is_late else AssertionError)(
+          "\n".join(f"{check}: {failure}" for check, failure in judge.failures.items()))
 
 
 def parse_flags() -> argparse.Namespace:
@@ -308,7 +303,7 @@ def main() -> int:
   network.become_router()
   subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
   suite = unittest.TestSuite(CellTest(cell, flags.patience) for cell in shard_of(cells))
-  return 0 if unittest.TextTestRunner(sys.stdout).run(suite).wasSuccessful() else 1
+  return 0 if verdicts.Runner(sys.stdout).run(suite).wasSuccessful() else 1
 
 
 if __name__ == "__main__":
