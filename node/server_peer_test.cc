@@ -115,7 +115,7 @@ TEST_F(ServerPeerTest, RefusesWhatBreaksTheWire) {
 TEST_F(ServerPeerTest, TellsAPeerThatSendsNoChecksumHowToUpgrade) {
   ExpectInvalid(
       TestServer::Call(server_.peer(), &v1::PeerService::Stub::PushRecords, Push(SomeRecord())),
-      "upgrade that node to 0.6.0 first");
+      "upgrade it to 0.6.0 first");
   EXPECT_THAT(server_.Get("key"), StatusIs(absl::StatusCode::kNotFound));
 }
 

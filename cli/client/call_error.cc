@@ -3,6 +3,7 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
+#include "base/old_programs.h"
 #include "cli/client/outcome.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/error_message.h"
@@ -48,9 +49,7 @@ absl::Status NoAnswerError(const CallOptions& call) {
 
 absl::Status TooOldError(absl::string_view endpoint) {
   return MarkAsOfCall(absl::UnimplementedError(
-      absl::StrCat(endpoint,
-                   " is no Slipstream node, or is too old: upgrade it to 0.6.0 first, or stop all "
-                   "nodes and start this version on the same data")));
+      absl::StrCat(endpoint, " is no Slipstream node, or is too old: ", base::kHowToUpgrade)));
 }
 
 absl::Status ErrorOf(const grpc::Status& status, const grpc::ClientContext& context,

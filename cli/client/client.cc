@@ -18,6 +18,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "base/error_reason.h"
+#include "base/old_programs.h"
 #include "base/status_macros.h"
 #include "cli/client/call_error.h"
 #include "cli/client/call_events.h"
@@ -45,10 +46,8 @@ bool IsSilence(const absl::Status& status) {
   return IsOfCall(status) && absl::IsDeadlineExceeded(status) && base::ReasonOf(status).empty();
 }
 
-// Whether it names a version from 0.1.0 to 0.5.x.
 bool IsOfOldNode(const absl::StatusOr<v1::StatusResponse>& status) {
-  return status.ok() && status->program_version().find('.', 2) == 3 &&
-         status->program_version() < "0.6";
+  return status.ok() && base::IsOldProgram(status->program_version());
 }
 
 absl::Duration ClockOffsetOf(const absl::StatusOr<v1::StatusResponse>& status) {

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
+#include "base/old_programs.h"
 #include "cli/terminal/text.h"
 #include "gossip/marks/disk_state.h"
 #include "node/rpc/connection_cause.h"
@@ -71,6 +72,8 @@ std::string AdviceForMember(absl::string_view cause, bool has_answered,
                             absl::string_view member_name) {
   if (cause == gossip::DiskHangsError().message()) return "It catches up when that works again.";
   if (cause == node::kCauseNoTls) return "Give --tls-dir to all members, or to none.";
+  if (absl::StrContains(cause, base::kHowToUpgrade))
+    return "Until then nothing is exchanged with it.";
   if (absl::StrContains(cause, "certificate"))
     return "Run slipctl cert show on both, and compare their clocks.";
   if (cause == kClosedAtOnce) {

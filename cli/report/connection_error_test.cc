@@ -3,6 +3,8 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "base/old_programs.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -68,6 +70,8 @@ TEST(ConnectionErrorTest, DoesNotTakeForDownAMemberThatMayRun) {
   EXPECT_THAT(AdviceForMember("no answer in time", false, ""), HasSubstr("--peers"));
   EXPECT_THAT(AdviceForMember("no answer in time", false, "n3"),
               HasSubstr("slipctl member replace n3 ADDRESS"));
+  EXPECT_THAT(AdviceForMember(absl::StrCat("too old; ", base::kHowToUpgrade), true, ""),
+              testing::Not(HasSubstr("Start it")));
 }
 
 TEST(ConnectionErrorTest, NamesTheCauseOfEachEndpoint) {

@@ -342,7 +342,8 @@ void AddConnections(const v1::StatusResponse& status, std::vector<std::string>& 
       "files (ulimit -n)."));
 }
 
-// The node has put those of its peers among the sentences of the epoch, and some of its own.
+// The node has put those of its peers among the sentences of the epoch, and in 0.6.0 some of its
+// own.
 void AddConditions(const NodeAnswers& answers, Health& health) {
   for (const v1::Condition& condition : answers.status.conditions().items()) {
     if (!condition.member().empty() || condition.urgency() == v1::URGENCY_UNSPECIFIED) continue;

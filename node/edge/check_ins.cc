@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "base/old_programs.h"
 #include "base/program_version.h"
 #include "node/edge/hub_certificate.h"
 #include "node/edge/hub_connection.h"
@@ -133,7 +134,7 @@ void CheckIns::Take(const absl::StatusOr<v1::CheckInResponse>& response) {
   // The mirrors meet the cause of any other failure too, and report it.
   refusal_ = absl::IsInvalidArgument(response.status()) ? response.status() : absl::OkStatus();
   if (response.ok() && !response->knows_reports())
-    refusal_ = absl::UnimplementedError(absl::StrCat("the hub: ", kHubIsTooOld));
+    refusal_ = absl::UnimplementedError(absl::StrCat("the hub is too old: ", base::kHowToUpgrade));
   if (!response.ok()) return;
   for (const v1::MirrorOrder& order : response->orders()) parts_.obey(order);
   if (options_.certificate == nullptr) return;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error_reason.h"
 #include "base/manifest_key.h"
+#include "base/old_programs.h"
 #include "base/status_macros.h"
 #include "node/edge/edge_verdict.h"
 #include "node/edge/mirror_status.h"
@@ -37,14 +38,11 @@ absl::Status CheckCheckIn(const v1::CheckInRequest& request) {
   return absl::OkStatus();
 }
 
-// Refuses an edge of a version from 0.1.0 to 0.5.x. Its record says why, and confirms no mirror.
+// Refuses an edge that is too old. Its record says why, and confirms no mirror.
 absl::Status CheckEdgeVersion(v1::EdgeStatus& edge) {
-  const std::string& version = edge.report().program_version();
-  if (version.find('.', 2) != 3 || version >= "0.6") return absl::OkStatus();
+  if (!base::IsOldProgram(edge.report().program_version())) return absl::OkStatus();
   edge.set_agrees(false);
-  edge.set_problem(
-      "the version is too old for the hub: upgrade it to 0.6.0 first, or stop all its nodes and "
-      "start the hub's version on the same data");
+  edge.set_problem(absl::StrCat("the version is too old for the hub: ", base::kHowToUpgrade));
   for (v1::MirrorStatus& mirror : *edge.mutable_report()->mutable_mirrors()) mirror.clear_phase();
   return absl::FailedPreconditionError(edge.problem());
 }

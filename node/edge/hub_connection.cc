@@ -17,6 +17,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "base/error_reason.h"
+#include "base/old_programs.h"
 #include "node/edge/socket_traffic.h"
 #include "node/rpc/connection_cause.h"
 #include "node/sockets/channel.h"
@@ -96,7 +97,7 @@ absl::Status HubConnection::NoteError(const absl::Status& status) {
   const std::string reason = base::ReasonOf(status);
   const bool has_reached_nothing =
       std::find(std::begin(kCheapCauses), std::end(kCheapCauses), words) != std::end(kCheapCauses);
-  if (absl::IsUnimplemented(status)) words = kHubIsTooOld;
+  if (absl::IsUnimplemented(status)) words = absl::StrCat("it is too old: ", base::kHowToUpgrade);
   if (words == kCauseClosedAtOnce) {
     words += tls_ == nullptr ? "; if it has certificates, this node needs --hub-tls-dir"
                              : "; it refuses this node's certificate, or is full";

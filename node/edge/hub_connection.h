@@ -23,10 +23,6 @@ struct HubRoute {
   std::string proxy = {};    // As in EdgeOptions.
 };
 
-inline constexpr char kHubIsTooOld[] =
-    "it is too old: upgrade it to 0.6.0 first, or stop all its nodes and start this version on the "
-    "same data";
-
 // Thread-safe.
 class HubConnection {
  public:

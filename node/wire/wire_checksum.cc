@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/coding.h"
 #include "base/crc32c.h"
+#include "base/old_programs.h"
 #include "node/service/field_error.h"
 
 namespace slipstream::node {
@@ -40,9 +41,9 @@ absl::StatusOr<absl::string_view> WithoutChecksum(absl::string_view bytes) {
 // Both nodes show these words. They are one clause, as slipctl shows only the last of an error.
 absl::Status OldPeerError() {
   return InvalidField("message",
-                      "one of the two nodes runs a version before 0.6.0, unless a message was "
-                      "damaged on its way; upgrade that node to 0.6.0 first, or stop all nodes "
-                      "and start the newest version on the same data");
+                      absl::StrCat("unless a message was damaged on its way, one of the two nodes "
+                                   "runs a version before 0.6.0; ",
+                                   base::kHowToUpgrade));
 }
 
 }  // namespace slipstream::node

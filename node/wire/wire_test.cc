@@ -135,7 +135,7 @@ TEST(WireTest, FindsDamageAnywhereInAMessage) {
 
 TEST(WireTest, RefusesAMessageWithoutAChecksumAndSaysHowToUpgrade) {
   const absl::Status refusal = OldPeerError();
-  EXPECT_THAT(refusal, StatusIs(kInvalid, HasSubstr("upgrade that node to 0.6.0 first, or stop")));
+  EXPECT_THAT(refusal, StatusIs(kInvalid, HasSubstr("upgrade it to 0.6.0 first, or stop")));
   EXPECT_EQ(base::ReasonOf(refusal), base::kReasonMessageInvalid);
   const std::string request = Unchecked(EncodeRequest(ExchangeRootsRequest{SomeSummary()}));
   const std::string response = Unchecked(EncodeResponse(ExchangeRootsResponse{SomeSummary()}));

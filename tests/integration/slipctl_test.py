@@ -403,12 +403,13 @@ class NotConvergedTest(harness.TestCase):
     self.assertEqual((result.code, result.out), (NOT_CONVERGED, b""))
     self.assertIn("not converged", result.error)
 
+  @harness.alone
   def test_wait_times_out_and_says_who_differs(self):
     result = slipctl("wait", "--converged", "--timeout", "500ms", endpoint=self.node.endpoint)
     self.assertEqual((result.code, result.text), (TIMEOUT, ""))
     self.assertIn("timed out after 500 ms: not converged: ", result.error)
     self.assertIn(f"127.0.0.1:{self.dead_port} does not answer", result.error)
-    self.assertLess(result.seconds, 5)
+    self.assert_in_time(result.seconds, 5)
 
   def test_members_shows_who_is_down(self):
     result = slipctl("members", endpoint=self.node.endpoint)
@@ -752,6 +753,7 @@ class UsageTest(harness.TestCase):
 
 class UnreachableTest(harness.TestCase):
 
+  @harness.alone
   def test_says_at_once_that_the_connection_was_refused(self):
     [port] = harness.free_ports(1)
     result = slipctl("get", "a", "--timeout", "60s", endpoint=f"127.0.0.1:{port}")
@@ -761,8 +763,9 @@ class UnreachableTest(harness.TestCase):
         f"slipctl: cannot reach 127.0.0.1:{port}: connection refused\n"
         "hint: is slipstreamd running there? See systemctl status slipstream, "
         "or run slipstreamd\n")
-    self.assertLess(result.seconds, 20)
+    self.assert_in_time(result.seconds, 20)
 
+  @harness.alone
   def test_does_so_in_every_command(self):
     [port] = harness.free_ports(1)
     for command in (["put", "a", "1"], ["delete", "a"], ["delete", "--prefix", "a", "--yes"],
@@ -770,7 +773,7 @@ class UnreachableTest(harness.TestCase):
                     ["prove", "a"], ["wait", "--converged"]):
       result = slipctl(*command, "--timeout", "60s", endpoint=f"127.0.0.1:{port}")
       self.assertEqual((result.code, result.text), (UNREACHABLE, ""), command)
-      self.assertLess(result.seconds, 20)
+      self.assert_in_time(result.seconds, 20)
 
   def test_wait_is_patient_with_a_node_that_starts(self):
     [port] = harness.free_ports(1)
@@ -797,13 +800,14 @@ class UnreachableTest(harness.TestCase):
     self.assertEqual(result.code, UNREACHABLE)
     self.assertIn("cannot reach no-such-host.invalid:7400: ", result.error)
 
+  @harness.alone
   def test_gives_up_on_a_host_that_does_not_answer(self):
     with socket.create_server(("127.0.0.1", 0)) as server:
       endpoint = f"127.0.0.1:{server.getsockname()[1]}"
       result = slipctl("get", "a", "--timeout", "300ms", endpoint=endpoint)
     self.assertEqual(result.code, UNREACHABLE)
     self.assertIn(f"cannot reach {endpoint}: no answer within 300 ms\n", result.error)
-    self.assertLess(result.seconds, 2)
+    self.assert_in_time(result.seconds, 2)
 
   def test_tries_the_next_endpoint_only_when_one_is_unreachable(self):
     node = self.daemon().start()
@@ -917,6 +921,7 @@ class FakeNodeTest(harness.TestCase):
     self.assertEqual(result.code, TIMEOUT)
     self.assertIn("it is not known whether the write was done", result.error)
 
+  @harness.alone
   def test_times_out_when_a_stream_is_silent(self):
     for command in ("scan", "import"):
       node = self.daemon(command).start()
@@ -931,7 +936,7 @@ class FakeNodeTest(harness.TestCase):
       result = slipctl(*command, "--timeout", "1s", endpoint=self.fake.endpoint,
                        stdin=b"a\t1\n")
       self.assertEqual((result.code, result.text), (TIMEOUT, ""), result)
-      self.assertLess(result.seconds, 5)
+      self.assert_in_time(result.seconds, 5)
 
   def test_tells_conflict_damage_and_other_errors_apart(self):
     cases = ((grpc.StatusCode.ABORTED, "TREE_BUSY", CONFLICT),
@@ -1009,7 +1014,8 @@ class FakeNodeTest(harness.TestCase):
     result = slipctl("get", "a", endpoint=self.fake.endpoint)
     self.assertEqual(result.code, ERROR)
     self.assertIn(f"{self.fake.endpoint} is no Slipstream node, or is too old: upgrade it to 0.6.0 "
-                  "first, or stop all nodes and start this version on the same data", result.error)
+                  "first, or stop all nodes and start the newest version on the same data",
+                  result.error)
 
 
 if __name__ == "__main__":
