@@ -68,7 +68,7 @@ fi
 
 if $for_tests; then
   # The checks, and the sanitizers.
-  packages+=(clang-22 clang-format-14 clang-tidy-22 flake8 libclang-rt-22-dev mypy shellcheck)
+  packages+=(clang-22 clang-format-22 clang-tidy-22 flake8 libclang-rt-22-dev mypy shellcheck)
   # What tests call nodes with, and make their hosts and networks with.
   packages+=(curl iproute2 mount openssl python3-django python3-grpcio python3-protobuf)
 fi
@@ -78,8 +78,6 @@ if $for_all; then
   # What tests/bench compares with. Not redis-server, which would start a service: redis-tools holds
   # the same program under the name redis-check-rdb.
   packages+=(etcd-server fio libleveldb-dev liblmdb-dev libtkrzw-dev redis-tools)
-  # What tests/released builds the released daemons with.
-  packages+=(clang)
   # What tests/integration/packages checks, installs and runs the packages with.
   packages+=(
     bash-completion buildah dnsmasq-base fish lintian mandoc mmdebstrap python3-seccomp python3-yaml

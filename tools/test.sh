@@ -1,49 +1,88 @@
 #!/usr/bin/env bash
-# test.sh [--all | --release] [BAZEL_FLAG...]: sets up, and runs the checks and the tests. It ends
-# with the time of each stage, what it has skipped, and the line "N passed, N failed".
+# test.sh [--all | --release] [--stage=NAME,...] [--again] [--list] [BAZEL_FLAG...]: sets up, and
+# runs the checks and the tests. It ends with the time of each stage, what it has skipped, and the
+# line "N passed, N failed".
 #
-#   no argument   every feature, with real clusters too, at sample size
+#   no argument   every feature, with real clusters too, at sample size. CI runs this.
 #   --all         also the tests in depth, all client libraries, the browser, the packages,
-#                 a build with clang, and the upgrade from the last release. CI runs this.
-#   --release     everything, and no result from the cache
+#                 a build with clang, and the upgrade from the last release
+#   --release     everything, and no result from Bazel's cache
+#   --stage       only these stages; --list names those of the tier
+#   --again       forgets what earlier runs of the stages have found. Without it, --all and
+#                 --release go on where they have stopped on the same files.
 #
 # The BAZEL_FLAGs apply to Bazel's tests, not to the scripts that try what ships.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-readonly last_release=0.5.0 earlier_releases=(0.1.0 0.2.0 0.3.0 0.4.0)
+# In their order: the first tier that has the stage, its name, and what it is. run_stage runs it.
+readonly stage_table='
+default linters       the formatters, linters and type checkers
+default clang-tidy    clang-tidy on the new C++ files
+default build         the build of what the tier tests
+default deterministic the tests without threads or clocks
+default other         the other tests without daemons
+default daemons       the tests with daemons, three at a time for each core
+default alone         the tests that assert a limit on time, one at a time
+all     upgrade       the upgrade from the last release
+all     packages      the packages, installed
+all     libraries     the client libraries, installed
+all     cmake         a build from outside with CMake
+all     clang         a build with clang 22
+release reproducible  the same packages a second time
+release containers    the containers
+release arm64         the packages for arm64
+release bazel         a build from outside with Bazel
+release no-unity      a build of each file alone'
 
-tier=default all=false release=false
-bazel_flags=()
+refuse() {
+  echo "test.sh: $1" >&2
+  exit 2
+}
+
+tier=default all=false release=false again=false lists=false
+chosen=() bazel_flags=()
 for argument in "$@"; do
   case $argument in
     --all) $release || tier=all all=true ;;
     --release) tier=release all=true release=true ;;
+    --stage=?*) IFS=, read -r -a names <<<"${argument#*=}" && chosen+=("${names[@]}") ;;
+    --stage*) refuse "write --stage=NAME; --list has the names" ;;
+    --again) again=true ;;
+    --list) lists=true ;;
     -h | --help)
-      sed -n '2,10s/^# \{0,1\}//p' tools/test.sh
+      sed -n '2,14s/^# \{0,1\}//p' tools/test.sh
       exit 0
       ;;
-    //*)
-      echo "test.sh: this runs whole tiers. For single tests, run: bazel test $argument" >&2
-      exit 2
-      ;;
+    //*) refuse "this runs whole stages. For single tests, run: bazel test $argument" ;;
     -*) bazel_flags+=("$argument") ;;
     *)
       # It may be the value of a flag.
-      if [[ ${#bazel_flags[@]} -eq 0 ]]; then
-        echo "test.sh: unknown argument $argument; there are --all, --release and Bazel's flags" >&2
-        exit 2
-      fi
+      [[ ${#bazel_flags[@]} -gt 0 ]] || refuse "unknown argument $argument; see --help"
       bazel_flags+=("$argument")
       ;;
   esac
 done
 
-tools/supported_system.sh "tools/test.sh${*:+$(printf ' %q' "$@")}" 12
-if [[ ! -e .git ]]; then
-  echo "test.sh: the checks ask git for the files. Use a clone, or run: git init && git add ." >&2
-  exit 2
+declare -A tier_of what_is
+stages=()
+while read -r first_tier name what; do
+  tier_of[$name]=$first_tier what_is[$name]=$what
+  if [[ $first_tier == default || $first_tier == "$tier" ]] || $release; then stages+=("$name"); fi
+done <<<"${stage_table#?}"
+for name in "${chosen[@]}"; do
+  [[ -n $name && -v tier_of[$name] ]] || refuse "there is no stage '$name'; --list has the names"
+  [[ " ${stages[*]} " == *" $name "* ]] || refuse "the stage $name needs --${tier_of[$name]}"
+done
+[[ ${#chosen[@]} -gt 0 ]] || chosen=("${stages[@]}")
+if $lists; then
+  for name in "${stages[@]}"; do printf '%-14s %s\n' "$name" "${what_is[$name]}"; done
+  exit 0
 fi
+
+tools/supported_system.sh "tools/test.sh${*:+$(printf ' %q' "$@")}" 12
+[[ -e .git ]] ||
+  refuse "the checks ask git for the files. Use a clone, or run: git init && git add ."
 source tools/test/stages.sh
 
 files() {
@@ -57,6 +96,7 @@ files() {
 
 set_up() {
   if $all; then tools/setup.sh --all; else tools/setup.sh; fi || return
+  forget_old_runs
   python3 tools/trim_cache.py || echo "The disk cache was not trimmed." >&2
 }
 
@@ -85,120 +125,109 @@ run_clang_tidy() {
   if $release; then tools/clang_tidy.py --no-cache; else tools/clang_tidy.py; fi
 }
 
-# Writes a line for each test to the file $work/tests: its group, and its label. Bazel is given the
-# labels, as a second --test_tag_filters would replace that of --config=tsan.
+# Writes a line for each test to the file $scratch/tests: its group, and its label. Bazel is given
+# the labels, as a second --test_tag_filters would replace that of --config=tsan.
 choose_tests() {
-  bazel query --output=xml 'tests(//...)' | python3 tools/test/groups.py "$tier" >"$work/tests"
-}
-
-# Writes the labels of the groups $1, such as "solo|other", to a file, and prints the flag for it.
-targets() {
-  awk -v groups="^($1)$" '$1 ~ groups { print $2 }' "$work/tests" >"$work/targets"
-  echo "--target_pattern_file=$work/targets"
-}
-
-tier_targets() {
-  targets 'deterministic|other|integration|solo'
-}
-
-# With all else that builds. //... alone lacks the tests beyond the default tier.
-all_targets() {
-  tier_targets
-  echo //... >>"$work/targets"
-}
-
-build() {
-  if $all; then
-    # With the benchmarks and other programs that no test runs.
-    count_bazel build "${bazel_flags[@]}" "$(all_targets)"
-  else
-    count_bazel build "${bazel_flags[@]}" "$(tier_targets)"
+  local left_out others
+  bazel query --output=xml 'tests(//...)' | python3 tools/test/groups.py "$tier" \
+    >"$scratch/tests" && [[ -s $scratch/tests ]] || return
+  left_out="$(labels left_out | wc --lines) test targets"
+  if ! $all; then
+    note skipped 1 "$left_out, the packages and the upgrade (need --all or --release)"
+  elif ! $release; then
+    note skipped 1 "$left_out, containers and arm64 (need --release)"
   fi
+  others=$(printf '%s\n' "${stages[@]}" | grep -vxF "$(printf '%s\n' "${chosen[@]}")" | xargs)
+  [[ -z $others ]] || note skipped 1 "the stages that --stage has not named: $others"
 }
 
-# test_group NAME GROUP FLAG...: a stage with the tests of a group, if it has any.
+# Prints the labels of the groups $1, such as "solo|other".
+labels() {
+  awk -v groups="^($1)$" '$1 ~ groups { print $2 }' "$scratch/tests"
+}
+
+# build FLAG...: the tests of the tier. --all adds the benchmarks and other programs.
+build() {
+  labels 'deterministic|other|integration|solo' >"$scratch/targets"
+  ! $all || echo //... >>"$scratch/targets"
+  bazel build --keep_going --show_progress_rate_limit=20 "$@" \
+    --target_pattern_file="$scratch/targets"
+}
+
+# test_group GROUP FLAG...
 test_group() {
-  grep --quiet "^$2 " "$work/tests" || return 0
-  stage "$1" count_bazel test --test_summary=terse "${@:3}" "${bazel_flags[@]}" "$(targets "$2")"
-}
-
-run_tests() {
-  local fresh=() fresh_for_release=() jobs=$((3 * $(nproc)))
+  local fresh=()
   # A pass of a test with threads or daemons says little about its next run.
-  ! $all || fresh=(--nocache_test_results)
-  ! $release || fresh_for_release=(--nocache_test_results)
-  test_group "deterministic tests" deterministic "${fresh_for_release[@]}"
-  test_group "other tests without daemons" other "${fresh[@]}"
-  # These mostly wait for their daemons.
-  test_group "tests with daemons, $jobs at a time" integration "${fresh[@]}" \
-    --jobs="$jobs" --local_test_jobs="$jobs"
-  test_group "tests that assert a latency, alone" solo "${fresh[@]}" --local_test_jobs=1
-  [[ $bazel_test_count -gt 0 ]] || fail "Bazel ran no test"
+  if $release || { $all && [[ $1 != deterministic ]]; }; then fresh=(--nocache_test_results); fi
+  labels "$1" | bazel_tests "${fresh[@]}" "${@:2}" "${bazel_flags[@]}"
 }
 
-# trial NAME COMMAND...: a stage that is one test.
-trial() {
-  stage "$1" check "$@"
+test_upgrade() {
+  local daemon status=0
+  daemon=$(tests/released/daemon.sh) || status=$?
+  if [[ $status -eq $cannot_run ]]; then
+    note skipped 1 "${what_is[upgrade]} (cannot run here; the reason is above)"
+    return 0
+  fi
+  [[ $status -eq 0 ]] && bazel_tests --nocache_test_results "${crowded[@]}" \
+    --test_arg=--released="$daemon" <<<//tests/faults:upgrade_test
 }
 
-try_what_ships() {
-  trial "making the packages" tools/package.sh "$work/packages"
-  trial "the packages, installed" tests/integration/packages_test.sh "$work/packages" \
-    contents_test processor_test shell_test install_test
-  trial "the client libraries, installed" \
-    bazel run //tests/clients:install_test -- --packages="$work/packages"
-  trial "a build from outside with CMake" tests/outside/cmake_test.sh "$work/packages"
-  trial "a build with clang 22" tests/outside/clang_test.sh
-  trial "the upgrade from $last_release" tests/released/upgrade_test.sh "$last_release"
+# with_packages COMMAND...: makes the packages first, unless an earlier stage has.
+with_packages() {
+  if [[ ! -e $packages ]]; then
+    rm -rf "$packages.part"
+    tools/package.sh "$packages.part" && mv "$packages.part" "$packages" || return
+  fi
+  "$@"
 }
 
 package_again() {
-  tools/package.sh "$work/again" && diff --recursive "$work/packages" "$work/again"
+  tools/package.sh "$scratch/again" && diff --recursive "$packages" "$scratch/again"
 }
 
-try_for_release() {
-  local version
-  trial "the same packages a second time" package_again
-  trial "the containers" \
-    tests/integration/packages_test.sh "$work/packages" container_test sources_test
-  trial "the packages for arm64" tests/integration/packages_test.sh "$work/packages" arm64_test
-  trial "a build from outside with Bazel" tests/outside/bazel_test.sh
-  for version in "${earlier_releases[@]}"; do
-    trial "the upgrade from $version" tests/released/upgrade_test.sh "$version"
-  done
-  trial "the client libraries with released daemons" tests/clients/released_test.sh
-  # A file's neighbours in a unity build hide its missing includes. clang also checks the
-  # dependencies of the tests.
-  trial "a build without unity" bazel build --config=clang --keep_going --symlink_prefix=/ \
-    --show_progress_rate_limit=20 --compilation_mode=fastbuild --define=unity=off "$(all_targets)"
+run_stage() {
+  local try=(check "${what_is[$1]}") packages=$work/made
+  local try_packages=("${try[@]}" with_packages tests/integration/packages_test.sh "$packages")
+  # Tests with daemons mostly wait for them.
+  local crowded=(--jobs=$((3 * $(nproc))) --local_test_jobs=$((3 * $(nproc))))
+  case $1 in
+    linters) check_sources ;;
+    clang-tidy) "${try[@]}" run_clang_tidy ;;
+    build) build "${bazel_flags[@]}" ;;
+    deterministic | other) test_group "$1" ;;
+    daemons) test_group integration "${crowded[@]}" ;;
+    alone) test_group solo --local_test_jobs=1 ;;
+    upgrade) test_upgrade ;;
+    packages) "${try_packages[@]}" contents_test processor_test shell_test install_test ;;
+    libraries)
+      "${try[@]}" with_packages bazel run //tests/clients:install_test -- --packages="$packages"
+      ;;
+    cmake) "${try[@]}" with_packages tests/outside/cmake_test.sh "$packages" ;;
+    clang) "${try[@]}" tests/outside/clang_test.sh ;;
+    reproducible) "${try[@]}" with_packages package_again ;;
+    containers) "${try_packages[@]}" container_test sources_test ;;
+    arm64) "${try_packages[@]}" arm64_test ;;
+    bazel) "${try[@]}" tests/outside/bazel_test.sh ;;
+    no-unity)
+      # A file's neighbours in a unity build hide its missing includes. clang also checks the
+      # dependencies of the tests.
+      "${try[@]}" build --config=clang --symlink_prefix=/ --compilation_mode=fastbuild \
+        --define=unity=off
+      ;;
+    *) return 1 ;;
+  esac
 }
 
-# Names what a larger run would add.
-note_what_is_left_out() {
-  local tests
-  tests="$(awk '$1 == "left_out"' "$work/tests" | wc --lines) test targets"
-  if ! $all; then
-    skipped+=("$tests, the packages and the upgrades (need --all or --release)")
-  elif ! $release; then
-    skipped+=("$tests, containers, arm64 and earlier releases (need --release)")
-  fi
-}
-
-# A failure of one of the first three ends the run, as the rest would only repeat it. tidy.py takes
+# A failure of one of these three ends the run, as the rest would only repeat it. tidy.py takes
 # seconds, and finds much of what would break the build after minutes.
-if ! stage "set-up" set_up; then
-  fail "tools/setup.sh"
-elif ! stage "tools/tidy.py" python3 tools/tidy.py; then
-  fail "tools/tidy.py"
-elif ! stage "choosing the tests" choose_tests; then
-  fail "bazel query"
-else
-  stage "linters" check_sources
-  trial "clang-tidy" run_clang_tidy
-  stage "build" build
-  run_tests
-  ! $all || try_what_ships
-  ! $release || try_for_release
-  note_what_is_left_out
+if stage set-up set_up && stage tools-tidy python3 tools/tidy.py && stage choice choose_tests; then
+  ! $all || remember "$tier" "${bazel_flags[@]}"
+  for name in "${stages[@]}"; do
+    [[ " ${chosen[*]} " == *" $name "* ]] || continue
+    ! $again || rm -rf "${work:?}/$name"
+    # The summary has its failures.
+    stage "$name" run_stage "$name" || true
+  done
 fi
 sum_up

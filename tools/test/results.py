@@ -1,115 +1,104 @@
-#!/usr/bin/env python3
-"""Reads the build events (JSON lines) of Bazel.
+"""Reads the build events (JSON lines) of Bazel, and the files that its tests have left.
 
-  results.py count FILE        prints `PASSED FAILED`, and the targets that have failed
-  results.py slowest FILE...   prints the ten test targets that have run longest
-  results.py close FILE...     prints the waits that have used over half of their time, if any
-
-A GoogleTest counts by its cases, every other test as one; a target that fails to build is one
-failure.
+A GoogleTest counts by its cases, every other test as one.
 """
 
 import collections
 import contextlib
-import fileinput
+import dataclasses
 import json
 import re
-import sys
 import urllib.parse
 import urllib.request
 import xml.etree.ElementTree as ElementTree
-from typing import Any, Iterable, NamedTuple
+from typing import Any, Iterable
+
+# Bazel's event of one run of one shard.
+Result = dict[str, Any]
+
+PASSES = ("PASSED", "FLAKY")
+# Any other status is that of a test which was interrupted.
+FAILURES = ("FAILED", "TIMEOUT")
 
 
-class Count(NamedTuple):
-  passed: int
-  failed: int
+@dataclasses.dataclass
+class Outcome:
+  """Of one test target, with all of its shards."""
+  passed: int = 0
+  failed: int = 0
+  milliseconds: int = 0  # Without results from a cache.
+  # What tests/harness/waits.py has told of waits that used over half of their time.
+  close_waits: list[str] = dataclasses.field(default_factory=list)
+  has_only_timed_out: bool = False
+  # The files that the failed shards have left.
+  files: list[str] = dataclasses.field(default_factory=list)
 
 
-def count_cases(xml: str) -> Count:
-  """Counts the cases of a test.xml; those that did not run count as neither."""
-  cases = [case for case in ElementTree.fromstring(xml).iter("testcase")
-           if case.get("status") != "notrun"]
-  failed = sum(case.find("failure") is not None or case.find("error") is not None for case in cases)
-  return Count(len(cases) - failed, failed)
+def files_of(result: Result) -> dict[str, str]:
+  return {output["name"]: urllib.request.url2pathname(urllib.parse.urlparse(output["uri"]).path)
+          for output in result.get("testActionOutput", [])}
 
 
-def output_of(result: dict[str, Any], name: str) -> str:
+def output_of(result: Result, name: str) -> str:
   """Returns the text of a file that a test has left. One that was killed may leave none."""
-  for output in result.get("testActionOutput", []):
-    if output["name"] == name:
-      path = urllib.request.url2pathname(urllib.parse.urlparse(output["uri"]).path)
-      with contextlib.suppress(OSError), open(path, encoding="utf-8", errors="replace") as file:
-        return file.read()
+  with contextlib.suppress(KeyError, OSError):
+    with open(files_of(result)[name], encoding="utf-8", errors="replace") as file:
+      return file.read()
   return ""
 
 
-def count_result(result: dict[str, Any]) -> Count:
-  """Counts one attempt of one test; its status has the last word over its test.xml."""
+def count_cases(result: Result) -> tuple[int, int]:
+  """Returns how many have passed and failed. The status has the last word over the test.xml."""
   try:
-    count = count_cases(output_of(result, "test.xml"))
+    cases = [case for case in ElementTree.fromstring(output_of(result, "test.xml")).iter("testcase")
+             if case.get("status") != "notrun"]
   except ElementTree.ParseError:
-    count = Count(0, 0)  # A test that was killed may leave half a file.
-  if result["status"] in ("PASSED", "FLAKY"):
-    return Count(max(count.passed, 1), count.failed)
-  return Count(count.passed, max(count.failed, 1))
+    cases = []  # A test that was killed may leave half a file.
+  failed = sum(case.find("failure") is not None or case.find("error") is not None for case in cases)
+  if result["status"] in PASSES:
+    return max(len(cases) - failed, 1), failed
+  return len(cases) - failed, max(failed, 1)
 
 
-def count_events(lines: Iterable[str]) -> tuple[Count, list[str]]:
-  """Adds up the last attempt of each test, and the targets that were not built.
+def has_only_timed_out(result: Result) -> bool:
+  """Goes by the lines of tests/harness/verdicts.py. A test that prints none may hide a verdict."""
+  told = re.findall(r"^harness: (\S+)", output_of(result, "test.log"), re.MULTILINE)
+  if "begin" not in told or "verdict" in told:
+    return False
+  return result["status"] == "TIMEOUT" or ("time-out" in told and told[-1] == "end")
 
-  Returns the sum, and the labels of those with a failure.
+
+def is_cached(result: Result) -> bool:
+  return bool(result.get("cachedLocally") or result.get("executionInfo", {}).get("cachedRemotely"))
+
+
+def outcome_of(results: list[Result]) -> Outcome:
+  failures = [result for result in results if result["status"] in FAILURES]
+  passed, failed = map(sum, zip(*map(count_cases, results)))
+  return Outcome(
+      passed, failed,
+      milliseconds=sum(int(result.get("testAttemptDurationMillis", 0))
+                       for result in results if not is_cached(result)),
+      close_waits=[wait for result in results for wait in re.findall(
+          r"^close wait: (.*)$", output_of(result, "test.log"), re.MULTILINE)],
+      has_only_timed_out=bool(failures) and all(map(has_only_timed_out, failures)),
+      files=[path for result in failures for path in files_of(result).values()])
+
+
+def read_outcomes(lines: Iterable[str]) -> dict[str, Outcome]:
+  """Returns them by label, for the tests that have passed whole or failed in some shard.
+
+  The events may end anywhere, if Bazel was killed.
   """
-  counts = {}
-  for line in lines:
-    event = json.loads(line)
-    identity = event["id"]
-    if "testResult" in identity:
-      test = identity["testResult"]
+  results: dict[str, dict[object, Result]] = collections.defaultdict(dict)
+  decided = set()
+  for event in (json.loads(line) for line in lines if line.endswith("\n")):
+    if event.get("testResult", {}).get("status") in PASSES + FAILURES:
+      test = event["id"]["testResult"]
       # A later attempt replaces an earlier one.
-      key = (test["label"], test.get("run"), test.get("shard"))
-      counts[key] = count_result(event["testResult"])
-    elif "targetCompleted" in identity:
-      skipped = event.get("aborted", {}).get("reason") == "SKIPPED"
-      if not skipped and not event.get("completed", {}).get("success"):
-        counts[identity["targetCompleted"]["label"], None, None] = Count(0, 1)
-  total = Count(sum(count.passed for count in counts.values()),
-                sum(count.failed for count in counts.values()))
-  return total, sorted({label for (label, _, _), count in counts.items() if count.failed})
-
-
-def slowest(lines: Iterable[str]) -> list[tuple[str, int]]:
-  """Returns labels and milliseconds. The shards of a test add up; cached results are left out."""
-  milliseconds: collections.Counter[str] = collections.Counter()
-  for event in map(json.loads, lines):
-    result = event.get("testResult")
-    if result and not result.get("cachedLocally") and not result.get(
-        "executionInfo", {}).get("cachedRemotely"):
-      label = event["id"]["testResult"]["label"]
-      milliseconds[label] += int(result.get("testAttemptDurationMillis", 0))
-  return milliseconds.most_common(10)
-
-
-def close_waits(lines: Iterable[str]) -> list[str]:
-  """Returns what tests/harness/waits.py has told of such waits, each with its test."""
-  return [f"{wait}, in {event['id']['testResult']['label']}"
-          for event in map(json.loads, lines)
-          for wait in re.findall(r"^close wait: (.*)$",
-                                 output_of(event.get("testResult", {}), "test.log"), re.MULTILINE)]
-
-
-def main(action: str, *paths: str) -> None:
-  with fileinput.input(paths, encoding="utf-8") as events:
-    if action == "count":
-      total, labels = count_events(events)
-      print(*total, *labels)
-    elif action == "close":
-      if waits := close_waits(events):
-        print("\nThese waits have used over half of their time:", *waits, sep="\n  ")
-    else:
-      for label, milliseconds in slowest(events):
-        print(f"{milliseconds / 1000:5.0f} s  {label}")
-
-
-if __name__ == "__main__":
-  main(*sys.argv[1:])
+      results[test["label"]][test.get("run"), test.get("shard")] = event["testResult"]
+      if event["testResult"]["status"] in FAILURES:
+        decided.add(test["label"])
+    elif event.get("testSummary", {}).get("overallStatus") in PASSES:
+      decided.add(event["id"]["testSummary"]["label"])
+  return {label: outcome_of(list(results[label].values())) for label in sorted(decided)}
