@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Three nodes of a released version are upgraded one by one.
+"""Nodes and edges of the last release run beside those of this tree, and are upgraded one by one.
 
-tests/released/upgrade_test.sh gets that version's daemon, and runs the class that is made for it.
+tests/released/upgrade_test.sh gets that release's daemon, and runs this.
 """
 
 import argparse
@@ -10,26 +10,102 @@ import itertools
 import os
 import shutil
 import ssl
-import time
 from pathlib import Path
 
 from tests import harness
 from tests.faults import redis_load
 from tests.faults.bulk_load import BulkLoad
-from tests.faults.load import UNKNOWN_AT_STOP, PatientLoad, QuorumLoad, SessionLoad
+from tests.faults.load import UNKNOWN_AT_STOP, PatientLoad, SessionLoad
 from tests.faults.serial_load import SerialLoad
 from tests.harness import cluster, edges, ports
-from tests.harness.clocks import (EAGER, HOUR, count_missing, put_sessions, set_clock,
-                                  set_clock_right, wait_until_dropped)
-from tests.harness.cluster import kv, outcome_of, wait_for_outcome
+from tests.harness.cluster import kv, wait_for_outcome
 
-REFUSED_KEY = b"refused"
 # A node's Redis port has the number of its gRPC port, at this address of the loopback.
 REDIS_HOST = "127.0.0.2"
 
 
-class MixedRepair:
-  """What holds of a node of any released version beside one of this tree."""
+class Sessions(SessionLoad):
+  tolerated = UNKNOWN_AT_STOP
+
+
+class SerialCalls(SerialLoad):
+  tolerated = UNKNOWN_AT_STOP
+
+
+class UpgradeTestCase(edges.MirrorTestCase):
+
+  def cert(self, *arguments):
+    done = harness.slipctl("cert", *arguments, "--ca-dir", self.path("ca"))
+    self.assertEqual(done.code, 0, done)
+
+  def start_with_certificates(self, flags_of=lambda endpoint: ()):
+    """Returns three released nodes that vote."""
+    self.cert("init")
+    self.cert("client", "app", "--role", "admin", "--out", self.path("app"))
+    endpoints = [f"127.0.0.1:{port}" for port in harness.free_ports(3)]
+    nodes = []
+    for name, endpoint in zip(("n1", "n2", "n3"), endpoints):
+      certificates = self.path(f"tls-{name}")
+      self.cert("node", name, "--host", f"127.0.0.1,{REDIS_HOST}", "--out", certificates)
+      node = cluster.SecureNode(self.path(name), self.path("app"), name=name, listen=endpoint,
+                                peers=",".join(endpoints),
+                                flags=(*cluster.FLAGS, f"--tls-dir={certificates}",
+                                       *flags_of(endpoint)))
+      self.addCleanup(node.discard)
+      node.program = (released,)
+      nodes.append(node.start())
+    cluster.wait_for_votes(nodes)
+    return nodes
+
+  def restart(self, node, program: tuple = cluster.Node.program):
+    self.assertEqual(node.stop(), 0)
+    node.program = program
+    node.start()
+
+  def upgrade(self, node, nodes, load):
+    """No call may fail but those to `node`, until it counts again."""
+    others = [other for other in nodes if other is not node]
+    version = node.report().program_version
+    load.wait_for_progress(nodes, 20)
+    self.assertEqual(load.take_errors(nodes), [], f"before {node.name}")
+    self.assertEqual(node.stop(), 0)
+    load.wait_for_progress(others, 20)
+    node.program = cluster.Node.program
+    node.start()
+    self.assertNotEqual(node.report().program_version, version)
+    self.wait_until_converged(node)
+    load.wait_for_progress(nodes, 2)
+    load.take_errors([node])
+    self.assertEqual(load.take_errors(others), [], f"while {node.name} restarts")
+
+  def upgrade_under_load(self, nodes, after_each=lambda node: None) -> PatientLoad:
+    """Returns the load, for assert_nothing_is_lost. That takes a cluster to which nobody writes."""
+    cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
+    with PatientLoad(nodes) as load, Sessions(nodes) as sessions, SerialCalls(nodes) as serial:
+      serial.wait_for_progress(nodes, 20)
+      for node in nodes:
+        self.upgrade(node, nodes, load)
+        sessions.wait_for_progress(nodes, 20)
+        serial.wait_for_progress(nodes, 20)
+        after_each(node)
+      self.assertEqual(load.take_errors(nodes), [])
+    serial.read_all(nodes[0])
+    self.assertEqual(serial.findings(), {})
+    return load
+
+  def wait_until_converged(self, node):
+    done = node.slipctl("wait", "--converged", f"--timeout={cluster.SECONDS_MAX}s")
+    self.assertEqual(done.code, 0, done)
+
+  def assert_nothing_is_lost(self, nodes, load):
+    for node in nodes:
+      load.check_all(node)
+    cluster.wait_for_agreement(nodes[0])
+    self.assert_no_faults(nodes)
+
+
+class MixedPairTest(UpgradeTestCase):
+  """Two members, one of each version."""
 
   def test_each_repairs_the_other_after_an_absence_and_after_a_loss(self):
     old, new = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(2)])
@@ -57,9 +133,114 @@ class MixedRepair:
         self.assertEqual([item.value for item in node.multi_get(list(values)).items],
                          list(values.values()), f"{node.name}, case {number}")
 
+  def test_each_version_changes_the_lists_and_sorted_sets_of_the_other(self):
+    old, new = nodes = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(2)])
+    redis_flags = ("--redis-listen=127.0.0.1:0", "--redis-keys=*=local")
+    old.program, new.program = (released, *redis_flags), (*new.program, *redis_flags)
+    cluster.wait_for_votes([node.start() for node in nodes])
+    pushed = []
+    for node in (old, new, old, new):
+      with contextlib.closing(ports.Client(ports.port_of(node))) as client:
+        harness.wait_until_none(lambda: {client("ping")} - {"+PONG"})
+        pushed.append(b"%d" % len(pushed))
+        self.assertEqual(client.pipeline(("rpush", "l", pushed[-1]), "lrange l 0 -1",
+                                         ("zadd", "z", -len(pushed), pushed[-1]), "zrange z 0 -1"),
+                         [len(pushed), pushed, 1, pushed[::-1]], node.name)
+      cluster.wait_for_agreement(new)
 
-class OldSnapshot:
-  """What holds of a snapshot that any released version has saved."""
+
+class ClusterTest(UpgradeTestCase):
+
+  def test_every_level_and_the_redis_port_are_served_throughout(self):
+    added = harness.slipctl("user", "add", "web", "--write=redis/0/",
+                            f"--users-file={self.path('users')}")
+    self.assertEqual(added.code, 0, added)
+    nodes = self.start_with_certificates(lambda endpoint: (
+        f"--redis-listen={REDIS_HOST}:{endpoint.split(':')[1]}", redis_load.RULES,
+        f"--redis-users={self.path('users')}"))
+    tls = ssl.create_default_context(cafile=self.path("app/ca.crt"))
+
+    def assert_only_its_client_has_failed(node):
+      redis.wait_for_progress(nodes, 5)
+      redis.take_errors([node])
+      self.assertEqual(redis.take_errors(nodes), [], f"while {node.name} restarts")
+      with contextlib.closing(redis.connect(node)) as client:
+        harness.wait_until_none(lambda: {client("zadd", node.name, 1, "a")} - {1})
+
+    with redis_load.RedisLoad(nodes, tls, added.text.strip()) as redis:
+      redis.wait_for_progress(nodes, 5)
+      self.assertEqual(redis.take_errors(nodes), [])
+      load = self.upgrade_under_load(nodes, assert_only_its_client_has_failed)
+    self.assertEqual(redis.take_errors(nodes), [])
+    self.assert_nothing_is_lost(nodes, load)
+    for node in nodes:
+      redis.check_all(node)
+
+  def test_a_limited_client_gets_no_more_than_its_grants_at_either_version(self):
+    nodes = self.start_with_certificates()
+    self.cert("client", "shop", "--write=shop/", "--out", self.path("shop"))
+    with PatientLoad(nodes) as load:
+      self.upgrade(nodes[0], nodes, load)
+    taken = [(node.name, key) for node in nodes[:2] for key in ("shop/a", "billing/a")
+             if harness.slipctl("put", key, "1", endpoint=node.endpoint,
+                                SLIPCTL_TLS_DIR=self.path("shop")).code == 0]
+    self.assertEqual(taken, [("n1", "shop/a"), ("n2", "shop/a")])
+
+  def test_members_go_back_while_the_last_one_is_not_upgraded(self):
+    nodes = self.start_with_certificates()
+    with PatientLoad(nodes) as load:
+      for program, node in itertools.product((cluster.Node.program, (released,)), nodes[:2]):
+        self.restart(node, program)
+        cluster.wait_for_votes(nodes)
+        load.wait_for_progress(nodes, 20)
+    self.assert_nothing_is_lost(nodes, load)
+
+  def test_watches_and_scans_move_between_the_versions_and_know_their_keys(self):
+    first, *others = nodes = self.start_with_certificates()
+    cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
+    for key in (b"app/a", b"app/b", b"other"):
+      first.put(key, level=kv.LEVEL_ALL)
+
+    def watch(node, prefix: bytes, token: str = "") -> str:
+      call = node.kv.Watch(kv.WatchRequest(range=kv.KeyRange(prefix=prefix), token=token),
+                           timeout=cluster.SECONDS_MAX)
+      self.addCleanup(call.cancel)
+      return next(call).token
+
+    def scan(node, token: bytes = b"") -> list:
+      return list(node.kv.Scan(kv.ScanRequest(prefix=b"app/", page_size=1, page_token=token),
+                               timeout=cluster.SECONDS_MAX))
+
+    released_token = watch(first, b"app/")
+    for node in nodes:
+      for source, target in itertools.permutations(nodes, 2):
+        watch(target, b"app/", watch(source, b"app/"))
+        self.assertEqual(len(scan(target, scan(source)[-1].next_page_token)[-1].items), 1)
+      self.restart(node)
+      cluster.wait_for_votes(nodes)
+    watch(first, b"app/", released_token)
+    wait_for_outcome("TOKEN_TOO_OLD", lambda: watch(others[0], b"", watch(first, b"app/")))
+
+  def test_a_bulk_load_goes_on_while_each_node_is_upgraded(self):
+    nodes = self.start_with_certificates()
+    expected = []
+    for node, writer in zip(nodes, nodes[1:] + nodes[:1]):
+      with BulkLoad(writer, prefix=node.name) as load:
+        load.wait_for_progress()
+        self.assertEqual(node.stop(), 0)
+        load.wait_for_progress()
+        node.program = cluster.Node.program
+        node.start()
+        cluster.wait_for_votes(nodes)
+        load.wait_for_progress()
+      expected += load.lines()
+      self.wait_until_converged(node)
+    cluster.wait_for_agreement(nodes[0])
+    for node in nodes:
+      exported = node.slipctl("export", "--format=tsv")
+      self.assertEqual(exported.code, 0, node.name)
+      self.assertTrue(sorted(exported.text.splitlines()) == sorted(expected), node.name)
+    self.assert_no_faults(nodes)
 
   def test_its_snapshot_is_listed_exported_and_reverted_to(self):
     def run(*arguments) -> harness.Result:
@@ -83,19 +264,11 @@ class OldSnapshot:
                      b"".join(b"%s\t%s\n" % pair for pair in values.items()))
     revert = ("snapshot", "revert", snapshot, "--yes", "-o", "json", "--undo-file")
     delete_some()
-    if self.can_be_reverted:
-      cluster.wait_for_votes(nodes)
-      self.assertEqual(run(*revert, self.path("undo at old")).json["put_back"], 10)
-      delete_some()
-    else:
-      refused = harness.slipctl(*revert, self.path("undo"), f"--timeout={cluster.SECONDS_MAX}s",
-                                endpoint=nodes[0].endpoint)
-      self.assertEqual(refused.code, 1, refused)
-      self.assertIn("earlier version", refused.error)
+    cluster.wait_for_votes(nodes)
+    self.assertEqual(run(*revert, self.path("undo at old")).json["put_back"], 10)
+    delete_some()
     for node in nodes:
-      self.assertEqual(node.stop(), 0)
-      node.program = cluster.Node.program
-      node.start()
+      self.restart(node)
     cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
     cluster.wait_for_votes(nodes)
     self.assertEqual(run(*revert, self.path("undo"), "--level=all").json["put_back"], 10)
@@ -104,363 +277,37 @@ class OldSnapshot:
                        list(values.values()))
 
 
-class FromVersionWithoutLevelsTest(MixedRepair, OldSnapshot, cluster.GrpcTestCase):
-  can_be_reverted = False
+class MirrorsTest(UpgradeTestCase):
 
-  def test_writes_flow_throughout_and_levels_work_after_the_last(self):
-    self.nodes = self.start_three(released)
-    self.keys = []
-    self.assertEqual(self.nodes[0].put(b"probe").level, kv.LEVEL_UNSPECIFIED, "it is not old")
-    early_tokens = []
-    for count, node in enumerate(self.nodes):
-      self.assert_writes_flow()
-      for upgraded in self.nodes[:count]:
-        early_tokens.append(upgraded.multi_get(self.keys).token)
-        self.assert_refuses(upgraded, early_tokens[-1])
-      self.assertEqual(node.stop(), 0)
-      self.write_at([other for other in self.nodes if other is not node])
-      node.program = cluster.Node.program
-      node.start()
-    cluster.wait_for_votes(self.nodes)
-    self.assert_writes_flow()
-    # A token for each key alone: one of a later write could stand in for those of old ones.
-    tokens = {node.get(key).token for node in self.nodes for key in self.keys}
-    for node, token in itertools.product(self.nodes, [*early_tokens, *tokens]):
-      self.assertTrue(token)
-      self.assert_has_all(node, token=token)
-    self.assert_levels_work()
+  def test_a_hub_and_then_its_edge_are_upgraded_under_load_and_lose_nothing(self):
+    hub = self.start_with_certificates()
+    # A load writes keys that begin with the name of their node.
+    edge = self.edge_of(hub, "shop", downloads=("config/", *(f"{node.name}/" for node in hub)))
+    edge.program = (released,)
+    edge.start()
 
-  def write_at(self, nodes):
-    for node in nodes:
-      key = b"key %d" % len(self.keys)
-      node.put(key, key)
-      self.keys.append(key)
+    def assert_keys_cross(node, name: str):
+      for source, target, key in ((node, edge, f"config/{name}"), (edge, node, f"shop/{name}")):
+        source.put(key.encode(), level=kv.LEVEL_QUORUM)
+        wait_for_outcome("OK", target.get, key.encode())
 
-  def assert_has_all(self, node, **terms):
-    self.assertEqual([item.value for item in node.multi_get(self.keys, **terms).items], self.keys)
+    def after_each(node):
+      edge_load.wait_for_progress([edge], 20)
+      self.assertEqual(edge_load.take_errors([edge]), [], f"while {node.name} restarts")
+      assert_keys_cross(node, node.name)
+      if node is hub[-1]:
+        self.upgrade(edge, [edge], edge_load)
+        assert_keys_cross(node, edge.name)
 
-  def assert_writes_flow(self):
-    self.write_at(self.nodes)
-    for node in self.nodes:
-      cluster.wait_for_agreement(node)
-      self.assert_has_all(node)
-
-  def assert_refuses(self, node, token):
-    wait_for_outcome("MEMBER_OLD", node.get, self.keys[0], level=kv.LEVEL_QUORUM)
-    self.assertIn("upgrade", node.report().replication.quorum_problem)
-    for terms in ({"level": kv.LEVEL_QUORUM}, {"level": kv.LEVEL_ALL}, {"token": token}):
-      self.assertEqual(outcome_of(node.get, self.keys[0], **terms), "MEMBER_OLD", terms)
-      self.assertEqual(outcome_of(node.put, REFUSED_KEY, **terms), "MEMBER_OLD", terms)
-
-  def assert_levels_work(self):
-    with QuorumLoad(self.nodes) as load, SessionLoad(self.nodes) as sessions:
-      load.wait_for_progress(self.nodes, 20)
-      sessions.wait_for_progress(self.nodes, 20)
-    for node in self.nodes:
-      load.check_all(node)
-      self.assert_has_all(node, level=kv.LEVEL_QUORUM)
-      self.assertEqual(outcome_of(node.get, REFUSED_KEY, level=kv.LEVEL_ALL), "KEY_NOT_FOUND")
-    self.assert_no_faults(self.nodes)
-
-
-class Sessions(SessionLoad):
-  tolerated = UNKNOWN_AT_STOP
-
-
-class SerialCalls(SerialLoad):
-  tolerated = UNKNOWN_AT_STOP
-
-
-class RollingUpgrade:
-  """The steps of an upgrade from a version with levels and certificates."""
-
-  # An old node that knows no grants locks a limited client out.
-  knows_grants = False
-
-  def test_a_limited_client_gets_no_more_than_its_grants_at_either_version(self):
-    nodes = self.start_with_certificates()
-    self.cert("client", "shop", "--write=shop/", "--out", self.path("shop"))
-    with PatientLoad(nodes) as load:
-      self.upgrade(nodes[0], nodes, load)
-    taken = [(node.name, key) for node in nodes[:2] for key in ("shop/a", "billing/a")
-             if harness.slipctl("put", key, "1", endpoint=node.endpoint,
-                                SLIPCTL_TLS_DIR=self.path("shop")).code == 0]
-    self.assertEqual(taken, [(name, "shop/a")
-                             for name in (("n1", "n2") if self.knows_grants else ("n1",))])
-
-  def upgrade(self, node, nodes, load):
-    """No call may fail but those to `node`, until it counts again."""
-    others = [other for other in nodes if other is not node]
-    version = node.report().program_version
-    load.wait_for_progress(nodes, 20)
-    self.assertEqual(load.take_errors(nodes), [], f"before {node.name}")
-    self.assertEqual(node.stop(), 0)
-    load.wait_for_progress(others, 20)
-    node.program = cluster.Node.program
-    node.start()
-    self.assertNotEqual(node.report().program_version, version)
-    self.wait_until_converged(node)
-    load.wait_for_progress(nodes, 2)
-    load.take_errors([node])
-    self.assertEqual(load.take_errors(others), [], f"while {node.name} restarts")
-
-  def wait_until_converged(self, node):
-    done = node.slipctl("wait", "--converged", f"--timeout={cluster.SECONDS_MAX}s")
-    self.assertEqual(done.code, 0, done)
-
-  def assert_nothing_is_lost(self, nodes, load):
-    for node in nodes:
-      load.check_all(node)
-    cluster.wait_for_agreement(nodes[0])
-    self.assert_no_faults(nodes)
-
-  def cert(self, *arguments):
-    done = harness.slipctl("cert", *arguments, "--ca-dir", self.path("ca"))
-    self.assertEqual(done.code, 0, done)
-
-  def start_with_certificates(self):
-    nodes = self.certified_nodes(lambda _, endpoints: ("--peers=" + ",".join(endpoints),))
-    cluster.wait_for_votes([node.start() for node in nodes])
-    return nodes
-
-  def certified_nodes(self, flags_of):
-    """Returns three released nodes, which find each other by `flags_of(own, endpoints)`."""
-    self.cert("init")
-    self.cert("client", "app", "--role", "admin", "--out", self.path("app"))
-    endpoints = [f"127.0.0.1:{port}" for port in harness.free_ports(3)]
-    nodes = []
-    for name, endpoint in zip(("n1", "n2", "n3"), endpoints):
-      certificates = self.path(f"tls-{name}")
-      self.cert("node", name, "--host", f"127.0.0.1,{REDIS_HOST}", "--out", certificates)
-      node = cluster.SecureNode(self.path(name), self.path("app"), name=name, listen=endpoint,
-                                flags=(*cluster.FLAGS, f"--tls-dir={certificates}",
-                                       *flags_of(endpoint, endpoints)))
-      self.addCleanup(node.discard)
-      node.program = (released,)
-      nodes.append(node)
-    return nodes
-
-
-class FromVersionWithLevelsTest(MixedRepair, OldSnapshot, RollingUpgrade, cluster.GrpcTestCase):
-  can_be_reverted = True
-
-  def test_writes_at_quorum_fail_only_while_a_node_restarts_and_none_is_lost(self):
-    nodes = self.start_with_certificates()
-    tokens = {}  # By the key that was written.
-    with PatientLoad(nodes) as load, Sessions(nodes) as sessions:
-      for node in nodes:
-        key = f"before the upgrade of {node.name}".encode()
-        tokens[key] = node.put(key, key).token
-        self.assertEqual([each.report().epoch.number for each in nodes], [0, 0, 0])
-        self.upgrade(node, nodes, load)
-        # These clients take their tokens from old nodes to new ones, and back.
-        sessions.wait_for_progress(nodes, 20)
-      cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
-      self.assertEqual([node.report().epoch.number for node in nodes], [1, 1, 1])
-      load.wait_for_progress(nodes, 20)
-      self.assertEqual(load.take_errors(nodes), [])
-    for node, (key, token) in itertools.product(nodes, tokens.items()):
-      self.assertEqual(node.get(key, token=token).value, key)
-    self.assert_nothing_is_lost(nodes, load)
-
-  def test_goes_back_before_the_first_collection_and_forward_again(self):
-    nodes = self.start_with_certificates()
-    with PatientLoad(nodes) as load:
-      for program in (cluster.Node.program, (released,), cluster.Node.program):
-        # In an epoch an old member does not count for new ones, so some calls are refused.
-        for node in nodes:
-          self.assertEqual(node.stop(), 0)
-          node.program = program
-          node.start()
-        self.wait_until_converged(nodes[0])
-        if program == cluster.Node.program:
-          cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
-          self.assertEqual([node.report().collection.floor_ms for node in nodes], [0, 0, 0])
-        load.wait_for_progress(nodes, 20)
-        load.check_all(nodes[0])
-    self.assert_nothing_is_lost(nodes, load)
-
-
-class RollingUpgradeWithEpochs(RollingUpgrade):
-  """What holds of an upgrade from any version with epochs, watches and the level serial."""
-
-  def test_members_go_back_while_the_last_one_is_not_upgraded(self):
-    nodes = self.start_with_certificates()
-    with PatientLoad(nodes) as load:
-      for program, node in itertools.product((cluster.Node.program, (released,)), nodes[:2]):
-        self.assertEqual(node.stop(), 0)
-        node.program = program
-        node.start()
-        cluster.wait_for_votes(nodes)
-        load.wait_for_progress(nodes, 20)
-    self.assert_nothing_is_lost(nodes, load)
-
-  def test_watches_and_scans_move_between_the_versions_and_then_know_their_keys(self):
-    first, *others = nodes = self.start_with_certificates()
-    cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
-    for key in (b"app/a", b"app/b", b"other"):
-      first.put(key, level=kv.LEVEL_ALL)
-
-    def watch(node, prefix: bytes, token: str = "") -> str:
-      call = node.kv.Watch(kv.WatchRequest(range=kv.KeyRange(prefix=prefix), token=token),
-                           timeout=cluster.SECONDS_MAX)
-      self.addCleanup(call.cancel)
-      return next(call).token
-
-    def scan(node, token: bytes = b"") -> list:
-      return list(node.kv.Scan(kv.ScanRequest(prefix=b"app/", page_size=1, page_token=token),
-                               timeout=cluster.SECONDS_MAX))
-
-    released_token = watch(first, b"app/")
-    for node in nodes:
-      for source, target in itertools.permutations(nodes, 2):
-        watch(target, b"app/", watch(source, b"app/"))
-        self.assertEqual(len(scan(target, scan(source)[-1].next_page_token)[-1].items), 1)
-      self.assertEqual(node.stop(), 0)
-      node.program = cluster.Node.program
-      node.start()
-      cluster.wait_for_votes(nodes)
-    watch(first, b"app/", released_token)
-    wait_for_outcome("TOKEN_TOO_OLD", lambda: watch(others[0], b"", watch(first, b"app/")))
-
-  def upgrade_under_load(self, nodes, after_each=lambda node: None) -> PatientLoad:
-    """Returns the load, for assert_nothing_is_lost. That takes a cluster to which nobody writes."""
-    cluster.wait_for_roles(nodes, n1="voter", n2="voter", n3="voter")
-    with PatientLoad(nodes) as load, Sessions(nodes) as sessions, SerialCalls(nodes) as serial:
-      serial.wait_for_progress(nodes, 20)
-      for node in nodes:
-        self.upgrade(node, nodes, load)
-        sessions.wait_for_progress(nodes, 20)
-        serial.wait_for_progress(nodes, 20)
-        after_each(node)
-      self.assertEqual(load.take_errors(nodes), [])
-    serial.read_all(nodes[0])
-    self.assertEqual(serial.findings(), {})
-    return load
-
-
-class FromVersionWithEpochsTest(MixedRepair, OldSnapshot, RollingUpgradeWithEpochs,
-                                cluster.GrpcTestCase):
-  can_be_reverted = True
-
-  def test_a_cluster_that_was_founded_by_three_serves_every_level_throughout(self):
-    nodes = self.start_with_certificates()
-    self.assert_nothing_is_lost(nodes, self.upgrade_under_load(nodes))
-
-  def test_a_cluster_that_grew_from_one_then_survives_an_early_copy_of_its_first_node(self):
-    first, *others = nodes = self.certified_nodes(
-        lambda own, endpoints: () if own == endpoints[0] else (f"--join={endpoints[0]}",))
-    first.start().put(b"early", b"1", level=kv.LEVEL_SERIAL)
-    self.assertEqual(first.stop(), 0)
-    early_copy = shutil.copytree(first.directory, self.path("early copy"))
-    first.start()
-    for count, node in enumerate(others, 2):
-      node.start()
-      cluster.wait_for_roles(nodes[:count], **{each.name: "voter" for each in nodes[:count]})
-    cluster.wait_for_votes(nodes)
-    load = self.upgrade_under_load(nodes)
-    self.assert_nothing_is_lost(nodes, load)
-
-    for node in nodes:
-      self.assertEqual(node.stop(), 0)
-    shutil.rmtree(first.directory)
-    shutil.move(early_copy, first.directory)
-    # The copy believes that it is alone, so it raises its floor over all that the others have.
-    now_ms = time.time_ns() // 1_000_000
-    first.program = (*cluster.Node.program, "--expired-grace=1s")
-    first.start().delete(b"early")
-    harness.wait_until(lambda: first.report().collection.floor_ms >= now_ms,
-                       harness.VOTE_SECONDS_MAX, "the floor of the copy rises")
-    for node in others:
-      node.start()
-    wait_for_outcome("OK", first.get, b"early")
-    cluster.wait_for_votes(nodes)
-    self.assert_nothing_is_lost(nodes, load)
-
-
-class LeftByAWrongClock:
-  """What a clock that was ahead has left at a node of 0.4.0 ends with its upgrade."""
-
-  def test_dropped_values_come_back(self):
-    nodes = self.certified_nodes(lambda _, endpoints: (
-        "--peers=" + ",".join(endpoints), *EAGER))
-    struck = nodes[2]
-    set_clock(struck, 0)
-    cluster.wait_for_votes([node.start() for node in nodes])
-    sessions = put_sessions(nodes[0])
-    set_clock(struck, 2 * HOUR)
-    wait_until_dropped(struck, sessions)
-    set_clock_right(struck)
-    cluster.wait_for_votes(nodes)
-    self.assertGreater(count_missing(struck, sessions), 0, "the old version has dropped none")
-
-    with PatientLoad(nodes) as load:
-      self.upgrade(struck, nodes, load)
-      harness.wait_until_none(lambda: count_missing(struck, sessions))
-      for node in nodes[:2]:
-        self.upgrade(node, nodes, load)
-    self.assertEqual([count_missing(node, sessions) for node in nodes], [0, 0, 0])
-    self.assert_nothing_is_lost(nodes, load)
-
-  def test_a_horizon_in_the_future_takes_no_new_key(self):
-    def wait_for_a_new_floor():
-      request = kv.WaitRequest(version=node.delete(b"doomed").version, level=kv.LEVEL_ALL)
-      wait_for_outcome("WRITE_UNTRACEABLE", node.kv.Wait, request, timeout=cluster.SECONDS_MAX)
-
-    node = cluster.Node(self.path("alone"), flags=EAGER)
-    self.addCleanup(node.discard)
-    node.program = (released,)
-    set_clock(node, 365 * 24 * HOUR)
-    node.start()
-    wait_for_a_new_floor()
-    set_clock_right(node)
-    sessions = put_sessions(node, 10)
-    wait_for_a_new_floor()
-    self.assertEqual(count_missing(node, sessions), 10, "the old version has kept some")
-
-    self.assertEqual(node.stop(), 0)
-    node.program = cluster.Node.program
-    sessions = put_sessions(node.start(), 10)
-    wait_for_a_new_floor()
-    self.assertEqual(count_missing(node, sessions), 0)
-
-
-class RollingUpgradeWithMirrors(MixedRepair, OldSnapshot, RollingUpgradeWithEpochs):
-  """What holds of an upgrade from any version with edges and the Redis port."""
-
-  can_be_reverted = True
-  knows_grants = True
-
-  def test_every_level_and_the_redis_port_are_served_throughout(self):
-    added = harness.slipctl("user", "add", "web", "--write=redis/0/",
-                            f"--users-file={self.path('users')}")
-    self.assertEqual(added.code, 0, added)
-    nodes = self.certified_nodes(lambda own, endpoints: (
-        "--peers=" + ",".join(endpoints), f"--redis-listen={REDIS_HOST}:{own.split(':')[1]}",
-        redis_load.RULES, f"--redis-users={self.path('users')}"))
-    cluster.wait_for_votes([node.start() for node in nodes])
-    tls = ssl.create_default_context(cafile=self.path("app/ca.crt"))
-
-    def assert_only_its_client_has_failed(node):
-      redis.wait_for_progress(nodes, 5)
-      redis.take_errors([node])
-      self.assertEqual(redis.take_errors(nodes), [], f"while {node.name} restarts")
-      upgraded.add(node)
-      with contextlib.closing(redis.connect(node)) as client:
-        is_taken = self.knows_lists or upgraded == set(nodes)
-        wanted = "1" if is_taken else "-ERR lists and sorted sets need"
-        harness.wait_until_none(
-            lambda: not str(client("zadd", node.name, 1, "a")).startswith(wanted))
-
-    upgraded = set()
-    with redis_load.RedisLoad(nodes, tls, added.text.strip()) as redis:
-      redis.wait_for_progress(nodes, 5)
-      self.assertEqual(redis.take_errors(nodes), [])
-      load = self.upgrade_under_load(nodes, assert_only_its_client_has_failed)
-    self.assertEqual(redis.take_errors(nodes), [])
-    self.assert_nothing_is_lost(nodes, load)
-    for node in nodes:
-      redis.check_all(node)
+    self.assert_mirrored(edge, hub[0])
+    with PatientLoad([edge]) as edge_load:
+      hub_load = self.upgrade_under_load(hub, after_each)
+    self.assertEqual(edge_load.take_errors([edge]), [])
+    cluster.wait_for_agreement(hub[0])
+    self.assert_mirrored(edge, hub[0])
+    for load in (hub_load, edge_load):
+      load.check_all(edge)
+      self.assert_nothing_is_lost(hub, load)
 
   def test_edges_of_both_versions_follow_a_hub_through_its_upgrade(self):
     hub = self.start_with_certificates()
@@ -532,12 +379,35 @@ class RollingUpgradeWithMirrors(MixedRepair, OldSnapshot, RollingUpgradeWithEpoc
       self.assert_mirrored(edge, hub[0])
       self.assertEqual(edges.values(hub[0], f"{name}/".encode()),
                        {key: b"first disk", other: b"first disk"})
-      keeper, aside = (hub[0], b"mirror:new/,") if name == "new" else (edge, b"mirror-replaced:")
-      self.assertEqual(list(edges.values(keeper, aside).values()), [b"second disk"])
+      self.assertEqual(list(edges.values(hub[0], f"mirror:{name}/,replaced:".encode()).values()),
+                       [b"second disk"])
 
-  def edge_of(self, hub, name: str, *upload_flags: str) -> cluster.Node:
+  def test_a_kept_upload_loses_nothing_while_its_edge_and_its_hub_are_upgraded(self):
+    hub = self.start_with_certificates()
+    edge = self.edge_of(hub, "shop", "--keep")
+    edge.program = (released,)
+    history = {}
+
+    def upload_and_delete():
+      key = b"shop/%d" % len(history)
+      history[key] = key
+      edge.put(key, key)
+      self.ctl(edge, "wait", "--mirrored")
+      edge.delete(key)
+
+    edge.start()
+    upload_and_delete()
+    for node in (hub[0], edge, *hub[1:]):
+      self.restart(node)
+      cluster.wait_for_votes(hub)
+      upload_and_delete()
+    self.ctl(edge, "wait", "--mirrored")
+    cluster.wait_for_agreement(hub[0])
+    self.assertEqual(edges.values(hub[0], b"shop/"), history)
+
+  def edge_of(self, hub, name: str, *upload_flags: str, downloads=("config/",)) -> cluster.Node:
     """Returns an edge that uploads NAME/, which is allowed at the hub and not started yet."""
-    prefixes = ("--download=config/", f"--upload={name}/")
+    prefixes = (*(f"--download={prefix}" for prefix in downloads), f"--upload={name}/")
     self.ctl(hub[0], "mirror", "add", *prefixes, *upload_flags)
     self.cert("client", name, *prefixes, "--out", self.path(f"tls-{name}"))
     edge = cluster.Node(self.path(name), name=name, flags=(
@@ -565,76 +435,6 @@ class RollingUpgradeWithMirrors(MixedRepair, OldSnapshot, RollingUpgradeWithEpoc
       self.assert_mirrored(edge, hub_node)
       for prefix in (b"config/", f"{edge.name}/".encode()):
         self.assertEqual(edges.values(edge, prefix), written[prefix], edge.name)
-
-
-class FromVersionWithMirrorsTest(RollingUpgradeWithMirrors, LeftByAWrongClock,
-                                 edges.MirrorTestCase):
-  knows_lists = False
-
-
-class FromVersionWithListsTest(RollingUpgradeWithMirrors, edges.MirrorTestCase):
-  knows_lists = True
-
-  def test_each_version_changes_the_lists_and_sorted_sets_of_the_other(self):
-    old, new = nodes = self.members([f"127.0.0.1:{port}" for port in harness.free_ports(2)])
-    redis_flags = ("--redis-listen=127.0.0.1:0", "--redis-keys=*=local")
-    old.program, new.program = (released, *redis_flags), (*new.program, *redis_flags)
-    cluster.wait_for_votes([node.start() for node in nodes])
-    pushed = []
-    for node in (old, new, old, new):
-      with contextlib.closing(ports.Client(ports.port_of(node))) as client:
-        harness.wait_until_none(lambda: {client("ping")} - {"+PONG"})
-        pushed.append(b"%d" % len(pushed))
-        self.assertEqual(client.pipeline(("rpush", "l", pushed[-1]), "lrange l 0 -1",
-                                         ("zadd", "z", -len(pushed), pushed[-1]), "zrange z 0 -1"),
-                         [len(pushed), pushed, 1, pushed[::-1]], node.name)
-      cluster.wait_for_agreement(new)
-
-  def test_a_bulk_load_goes_on_while_each_node_is_upgraded(self):
-    nodes = self.start_with_certificates()
-    expected = []
-    for node, writer in zip(nodes, nodes[1:] + nodes[:1]):
-      with BulkLoad(writer, prefix=node.name) as load:
-        load.wait_for_progress()
-        self.assertEqual(node.stop(), 0)
-        load.wait_for_progress()
-        node.program = cluster.Node.program
-        node.start()
-        cluster.wait_for_votes(nodes)
-        load.wait_for_progress()
-      expected += load.lines()
-      self.wait_until_converged(node)
-    cluster.wait_for_agreement(nodes[0])
-    for node in nodes:
-      exported = node.slipctl("export", "--format=tsv")
-      self.assertEqual(exported.code, 0, node.name)
-      self.assertTrue(sorted(exported.text.splitlines()) == sorted(expected), node.name)
-    self.assert_no_faults(nodes)
-
-  def test_a_kept_upload_loses_nothing_while_its_edge_and_its_hub_are_upgraded(self):
-    hub = self.start_with_certificates()
-    edge = self.edge_of(hub, "shop", "--keep")
-    edge.program = (released,)
-    history = {}
-
-    def upload_and_delete():
-      key = b"shop/%d" % len(history)
-      history[key] = key
-      edge.put(key, key)
-      self.ctl(edge, "wait", "--mirrored")
-      edge.delete(key)
-
-    edge.start()
-    upload_and_delete()
-    for node in (hub[0], edge, *hub[1:]):
-      self.assertEqual(node.stop(), 0)
-      node.program = cluster.Node.program
-      node.start()
-      cluster.wait_for_votes(hub)
-      upload_and_delete()
-    self.ctl(edge, "wait", "--mirrored")
-    cluster.wait_for_agreement(hub[0])
-    self.assertEqual(edges.values(hub[0], b"shop/"), history)
 
 
 if __name__ == "__main__":
