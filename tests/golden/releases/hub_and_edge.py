@@ -21,6 +21,9 @@ RECORDED = 1_767_225_600  # The beginning of 2026, in Unix seconds.
 OPENED = RECORDED + DAY
 SOON, LATE = RECORDED + HOUR, RECORDED + 20 * DAY
 
+# The segments are as short as the daemons allow.
+FLAGS = ("--segment-bytes=4280320", "--admin-listen=127.0.0.1:0")
+
 DOWNLOAD, UPLOAD = b"config/", b"shop/17/"
 PREFIXES = (f"--download={DOWNLOAD.decode()}", f"--upload={UPLOAD.decode()}")
 
@@ -87,17 +90,15 @@ class Sites:
     self.clock = {
         "LD_PRELOAD": str(Path(harness.SLIPSTREAMD).parents[1] / "tests/faults/clock_offset.so"),
         "CLOCK_OFFSET_FILE": str(directory / "clock")}
-    # The segments are as short as the daemons allow.
-    flags = ("--segment-bytes=4280320", "--admin-listen=127.0.0.1:0")
     self.hub = cluster.SecureNode(
         str(directory / "hub"), str(directory / "tls/admin"), name="hub", listen="127.0.0.1:7401",
         variables=self.clock,
-        flags=(*flags, f"--tls-dir={directory}/tls/hub", "--redis-listen=127.0.0.1:0",
+        flags=(*FLAGS, f"--tls-dir={directory}/tls/hub", "--redis-listen=127.0.0.1:0",
                "--redis-keys=*/serial:*=serial,*/session:*=session,*=local", "--redis-scripts",
                f"--redis-users={directory}/users"))
     self.edge = cluster.Node(
         str(directory / "edge"), name="edge", listen="127.0.0.1:7402", variables=self.clock,
-        flags=(*flags, f"--hub={self.hub.endpoint}", f"--hub-tls-dir={directory}/tls/shop17",
+        flags=(*FLAGS, f"--hub={self.hub.endpoint}", f"--hub-tls-dir={directory}/tls/shop17",
                *self.prefixes))
 
   def slipctl(self, *arguments: str, node: cluster.Node = None, client: str = "admin"):

@@ -9,12 +9,14 @@ import struct
 from pathlib import Path
 
 from tests import harness
-from tests.golden.releases import hub_and_edge, since_0_5, small_cluster
+from tests.golden.releases import hub_and_edge, recording, since_0_5, since_0_6, small_cluster
 from tests.golden.releases.hub_and_edge import (DOWNLOAD, EDGE_CONNECTED, EDGE_CUT_OFF,
                                                 HUB_CONNECTED, HUB_CUT_OFF, REDIS_KEYS, UPLOAD,
                                                 after)
 from tests.golden.releases.since_0_5 import (FOLDER, KEPT, KEPT_CONNECTED, KEPT_CUT_OFF,
                                              SECOND_VERSION)
+from tests.golden.releases.since_0_6 import (HUB_MEANWHILE, JOURNAL, SALES, SECOND_TREE,
+                                             TILL_RESUMED, TILL_SAVED, TREE, TREE_HOST)
 from tests.harness import cluster, edges, ports
 
 # A recording takes less time than this.
@@ -47,12 +49,13 @@ class OpenEdgeTest(cluster.GrpcTestCase):
 
   redis_keys = REDIS_KEYS
   more_uploads = ()
+  make_sites, now = hub_and_edge.Sites, hub_and_edge.OPENED
 
   def setUp(self):
     super().setUp()
     shutil.unpack_archive(flags.archive, self.directory)
     self.said = json.loads(Path(self.path("said.json")).read_bytes())
-    self.sites = hub_and_edge.Sites(Path(self.directory), hub_and_edge.OPENED, self.more_uploads)
+    self.sites = self.make_sites(Path(self.directory), self.now, self.more_uploads)
     self.addCleanup(self.sites.discard)
     self.hub, self.edge = self.sites.hub, self.sites.edge
 
@@ -207,6 +210,154 @@ class OpenEdgeWithFoldersTest(OpenEdgeTest):
     self.assertEqual(self.apply("third", third).json["number"], 3)
     self.assertEqual(self.sync(since_0_5.CURRENT_HOST).json["state"], "installed")
     self.assert_host_has(since_0_5.CURRENT_HOST, third)
+
+
+class OpenEdgeWithTillTest(OpenEdgeWithFoldersTest):
+  """What also holds from 0.6.0 on."""
+
+  make_sites, now = since_0_6.Sites, since_0_6.OPENED
+  tree = f"--prefix={TREE.decode()}"
+
+  def setUp(self):
+    super().setUp()
+    self.till = self.sites.till
+
+  def wait_for_phase(self, edge, prefix: bytes, phase: int):
+    harness.wait_until_none(
+        lambda: None if (mirror := edges.mirror_of(edge, prefix)).phase == phase else mirror)
+
+  def start_hub_and_till(self):
+    self.hub.start()
+    self.wait_for_phase(self.till.start(), JOURNAL, cluster.admin.MIRROR_PHASE_FOLLOWING)
+    self.wait_for_phase(self.till, SALES, cluster.admin.MIRROR_PHASE_STOPPED)
+
+  def set_aside(self, prefix: bytes) -> list:
+    """Returns the keys and values that the hub has set aside of an upload."""
+    aside = b"mirror:%s,replaced:" % prefix
+    return [(key.removeprefix(aside).rpartition(b"@")[0], value)
+            for key, value in edges.values(self.hub, aside).items()]
+
+  def switch_authority(self):
+    """Starts the hub with a certificate of the new authority."""
+    shutil.copytree(self.path(since_0_6.SWITCHED_HUB), self.path("tls/hub"), dirs_exist_ok=True)
+    self.hub.start()
+
+  def sync_tree(self, host: str = TREE_HOST) -> str:
+    return self.ctl("sync", self.path(f"hosts/{host}"), self.tree, "--once").json["state"]
+
+  def hosts(self, prefix: str, node=None) -> list:
+    return [(host["directory"], host["state"], host["number"])
+            for host in self.ctl("rollout", prefix, node=node).json["hosts"]]
+
+  def test_the_key_index_is_listed_from_and_not_built_again(self):
+    def next_run_number() -> int:
+      return struct.unpack_from("<24xQ", (directory / "keys").read_bytes())[0]
+
+    # The files are as docs/internals/key_index.md has them.
+    directory = Path(self.hub.directory)
+    self.assertEqual({struct.unpack_from("<8s4xI", run.read_bytes())
+                      for run in directory.glob("*.keys")}, {(b"SLIPKEYS", 2)})
+    self.assertTrue((directory / "index").exists(), "a start would find the keys in the log")
+    recorded_number = next_run_number()
+    self.assertEqual(list(edges.values(self.hub.start(), since_0_6.INDEXED)), [
+        key for key, lifetime in since_0_6.INDEXED_LIFETIMES.items()
+        if lifetime not in (None, hub_and_edge.HOUR)])
+    self.assertEqual(self.hub.report().key_index_share, 1)
+    # The runs may have been merged by now, but a new index would count them from 1.
+    self.assertGreaterEqual(next_run_number(), recorded_number)
+
+  def test_a_restored_upload_stays_stopped_although_it_has_the_generation_of_the_hub(self):
+    self.start_hub_and_till()
+    pairing = self.till.get(b"mirrored:" + SALES).value.split()
+    self.assertEqual(pairing[:5], self.hub.get(b"mirror:" + SALES).value.split())
+    self.assertEqual(pairing[9:], [b"fetched", b"suspect", b"0"])
+    self.assertIn("has lost data", edges.mirror_of(self.till, SALES).problem)
+    self.assert_has(self.till, SALES, TILL_SAVED, HUB_MEANWHILE)
+
+  def test_a_resumed_history_sets_aside_only_what_is_older_than_its_resume(self):
+    self.start_hub_and_till()
+    self.assertEqual(self.set_aside(JOURNAL), [(key, TILL_SAVED[key]) for key in TILL_RESUMED])
+    self.assertRegex(self.sites.slipctl("status", node=self.hub).text, r"set\s+aside\s+1\s+value")
+    history = dict.fromkeys(after(TILL_SAVED, prefix=JOURNAL), b"3")
+    edges.put_all(self.till, history)
+    harness.wait_until_none(lambda: edges.values(self.hub, JOURNAL).items() ^ history.items())
+    self.assertEqual(self.set_aside(JOURNAL), list(after(TILL_SAVED, prefix=JOURNAL).items()))
+
+  def test_a_write_over_a_noted_value_is_no_conflict(self):
+    self.start_hub_and_till()
+    written = dict.fromkeys(after(TILL_SAVED, HUB_MEANWHILE, prefix=SALES), b"3")
+    edges.put_all(self.till, written)
+    # Here the hub would win a conflict.
+    self.ctl("mirror", "resume", node=self.till)
+    self.assert_has(self.hub, SALES, written)
+    self.assertEqual(self.set_aside(SALES), sorted(HUB_MEANWHILE.items()))
+
+  def test_the_notes_take_a_fetch_back(self):
+    self.start_hub_and_till()
+    self.ctl("mirror", "resume", "--keep-edge", "--yes", node=self.till)
+    for node in (self.till, self.hub):
+      self.assert_has(node, SALES, TILL_SAVED)
+
+  def test_an_edge_that_was_away_takes_the_published_authority(self):
+    taken = Path(self.path("tls/shop17/hub-ca.crt"))
+    self.assertFalse(taken.exists())
+    self.hub.start()
+    self.edge.start()
+    harness.wait_until(taken.exists, what="the edge has the new authority")
+    self.assertEqual([self.edge.stop(), self.hub.stop()], [0, 0])
+    self.switch_authority()
+    self.ctl("wait", "--mirrored", node=self.edge.start())
+
+  def test_an_edge_trusts_the_new_authority_by_the_copy_in_its_data(self):
+    self.assert_till_reaches_switched_hub(without="tls/till/hub-ca.crt")
+
+  def test_an_edge_trusts_the_new_authority_by_the_copy_beside_its_certificate(self):
+    self.assert_till_reaches_switched_hub(without="till/hub-ca.crt")
+
+  def assert_till_reaches_switched_hub(self, without: str):
+    Path(self.path(without)).unlink()
+    self.switch_authority()
+    self.till.start().put(JOURNAL + b"new")
+    cluster.wait_for_outcome("OK", self.hub.get, JOURNAL + b"new")
+
+  def test_the_hub_and_an_edge_know_what_their_hosts_have_reported(self):
+    hosts = recording.DIRECTORY / "hosts"
+    self.hub.start()
+    self.assertEqual(self.hosts(FOLDER), [(f"{hosts}/{since_0_5.CURRENT_HOST}", "runs", 2),
+                                          (f"{hosts}/{since_0_5.DUE_HOST}", "refuses", 0)])
+    for node in (self.hub, self.till.start()):
+      self.assertEqual(self.hosts(self.tree, node), [(f"{hosts}/{TREE_HOST}", "runs", 2)])
+
+  def test_a_new_host_gets_links_empty_folders_and_declared_modes(self):
+    self.assertEqual(json.loads(self.hub.start().get(TREE + b".slipstream/manifest").value)
+                     ["format"], 2)
+    self.assertEqual(self.sync_tree("new"), "installed")
+    self.assert_host_has("new", SECOND_TREE)
+
+  def test_a_file_of_modes_means_what_it_meant(self):
+    self.hub.start()
+    self.assertEqual(self.ctl("apply", self.path("source"), self.tree, "--yes").json["state"],
+                     "unchanged")
+
+  def test_a_host_knows_its_links_its_empty_folders_and_its_prefix(self):
+    self.hub.start()
+    refused = self.ctl("sync", self.path(f"hosts/{TREE_HOST}"), FOLDER, "--once", code=1)
+    self.assertIn("--switch-prefix", refused.error)
+    self.assertEqual(self.sync_tree(), "unchanged")
+    self.assert_host_has(TREE_HOST, SECOND_TREE)
+
+  def test_a_host_sets_aside_only_the_paths_that_it_has_not_put_there(self):
+    home = Path(self.path(f"hosts/.{TREE_HOST}.slipctl"))
+    Path(self.path(f"hosts/{TREE_HOST}/foreign")).symlink_to("run")
+    (home / "previous/foreign earlier").touch()
+    third = {".": (0o750, None), "third": (0o644, b"3")}
+    self.hub.start()
+    self.ctl("apply", since_0_5.write_folder(Path(self.path("third")), third), self.tree, "--prune",
+             "--yes")
+    self.assertEqual(self.sync_tree(), "installed")
+    self.assert_host_has(TREE_HOST, third)
+    self.assertCountEqual([path.name for path in home.glob("aside/*/*")],
+                          ["foreign", "foreign earlier"])
 
 
 if __name__ == "__main__":

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """Runs the small cluster with a released daemon, and packs what it leaves on disk.
 
-  bazel run //tests/golden/releases:record -- "$(tests/released/daemon.sh 0.3.0)" \\
-    "$PWD/tests/golden/releases/0.3.0.tar.xz"
+  bazel run //tests/golden/releases:record -- "$(tests/released/daemon.sh)" \\
+    "$PWD/tests/golden/releases/0.6.0.tar.xz"
 
 The archive has the directories n1 to n3 and `snapshot`. Its file said.json has the root, the epoch
 and a token as that daemon gave them. Two nodes were stopped, and n3 was killed.
@@ -10,13 +10,11 @@ and a token as that daemon gave them. Two nodes were stopped, and n3 was killed.
 
 import itertools
 import json
-import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 from tests import harness
-from tests.golden.releases import small_cluster
+from tests.golden.releases import recording, small_cluster
 from tests.harness import cluster
 
 
@@ -52,20 +50,16 @@ def fill(nodes, directory: Path):
 
 
 def main(daemon: str, archive: str):
-  with tempfile.TemporaryDirectory() as directory:
-    nodes = small_cluster.nodes_in(Path(directory))
+  with recording.into(archive, "n1", "n2", "n3", "said.json", "snapshot") as directory:
+    nodes = small_cluster.nodes_in(directory)
     for node in nodes:
       node.program = (daemon,)
     try:
-      fill(nodes, Path(directory))
+      fill(nodes, directory)
     finally:
       for node in nodes:
         node.discard()
-    subprocess.run(["tar", "--create", "--xz", "--sort=name", f"--file={archive}",
-                    f"--directory={directory}", "n1", "n2", "n3", "said.json", "snapshot"],
-                   check=True)
 
 
 if __name__ == "__main__":
-  small_cluster.enter_own_network()
   main(*sys.argv[1:])

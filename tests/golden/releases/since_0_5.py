@@ -45,8 +45,11 @@ CURRENT_HOST, DUE_HOST = "current", "due"
 
 
 def write_folder(top: Path, version: dict) -> str:
-  """Makes the folder `top`, and returns its path."""
+  """Makes the folder `top`, and returns its path. A text in place of a content is a link."""
   for name, (mode, content) in version.items():
+    if isinstance(content, str):
+      (top / name).symlink_to(content)
+      continue
     if content is None:
       (top / name).mkdir()
     else:
@@ -56,6 +59,10 @@ def write_folder(top: Path, version: dict) -> str:
 
 
 def read_folder(top: Path) -> dict:
-  return {str(path.relative_to(top)): (path.stat().st_mode & 0o7777,
-                                       path.read_bytes() if path.is_file() else None)
+  def content_of(path: Path):
+    if path.is_symlink():
+      return str(path.readlink())
+    return path.read_bytes() if path.is_file() else None
+
+  return {str(path.relative_to(top)): (path.lstat().st_mode & 0o7777, content_of(path))
           for path in (top, *top.rglob("*"))}

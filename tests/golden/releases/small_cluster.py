@@ -20,11 +20,12 @@ LIVES = (
 VALUES = {key: value for life in LIVES for key, value in life.items()}
 
 
-def enter_own_network():
+def enter_own_network(*unshare_flags: str):
   """Runs this program anew in a network of its own, as the directories name fixed addresses."""
   if "SLIPSTREAM_HAS_OWN_NETWORK" not in os.environ:
     os.environ["SLIPSTREAM_HAS_OWN_NETWORK"] = "1"
-    os.execvp("unshare", ["unshare", "--map-root-user", "--net", sys.executable, *sys.argv])
+    os.execvp("unshare", ["unshare", "--map-root-user", "--net", *unshare_flags, sys.executable,
+                          *sys.argv])
   subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 
