@@ -22,7 +22,6 @@ class Deadline(NamedTuple):
 
 class Difference(enum.Enum):
   """Where the port differs from the libraries."""
-  LONG_DEADLINE = "A shortening writes a long deadline."
   GUESSED_END = "An expiry also shortens a session that has no deadline."
   NO_EXPIRY = "A key may have no expiry."
   SAME_VALUE = "A write of the same value with an expiry only keeps the session alive."
@@ -109,9 +108,9 @@ EXPIRIES = [
     Case("an expiry after the end of a newer deadline", BARE | {DEADLINE: (Deadline(-1, 3), 50)},
          None, ("expire", 40)),
     Case("an earlier end", LIVE | {KEEP_ALIVE: ("", 20)}, ("ada", 2), ("expire", 2),
-         {DEADLINE: (Deadline(2, 2), 34), KEEP_ALIVE: None},
-         (Difference.LONG_DEADLINE,
-          {"writes": {DEADLINE: (Deadline(2, 2), LONG), KEEP_ALIVE: None}})),
+         {DEADLINE: (Deadline(2, 2), LONG), KEEP_ALIVE: None}),
+    Case("an earlier end for a value that outlives a long deadline", saved("ada", 10, 24, 2000),
+         ("ada", 2), ("expire", 2), {DEADLINE: (Deadline(2, 2), 2000)}),
     Case("an earlier end for a value of 0.3.0", BARE, ("ada", 34), ("expire", 2), {},
          (Difference.GUESSED_END,
           {"writes": {DEADLINE: (Deadline(2, 2), LONG)}, "finds": ("ada", 2)})),

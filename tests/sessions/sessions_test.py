@@ -291,7 +291,7 @@ class OneNodeTest(SiteTestCase):
     self.age(self.node, 1.1 * DAY)
     self.assertIsNone(site.view(cookies["ada"]).user)
 
-  def test_a_session_that_the_released_library_writes_again_lasts_until_it_expires(self):
+  def test_a_value_that_was_written_over_a_save_without_a_deadline_lasts_until_it_expires(self):
     site = self.start_site(self.node)
     ada = site.login("ada")
     self.age(self.node, 0.5 * DAY)
@@ -364,6 +364,22 @@ class ClusterTest(SiteTestCase):
     self.assertEqual(sorted(bool(item.value) for item in self.records(self.n1)["keep-alive"]),
                      [False, True])
     self.assertEqual([there.view(cookie).cart for cookie in cookies], ["cake"] * 4)
+
+  def test_a_shorter_lifetime_holds_for_a_save_that_its_node_has_yet_to_hear_of(self):
+    here = self.start_site(self.n1, lifetime=7 * DAY)
+    there = self.start_site(self.n2, max_age=HOUR)
+    ada = here.login("ada")
+    self.age(self.n1, 6 * DAY)
+    self.await_agreement()
+    self.cut_off(self.n1)
+    here.save(ada, cart="cake")
+    self.assertEqual(there.view(ada).user, "ada")
+    self.heal()
+    self.await_agreement()
+    self.assertEqual(there.view(ada).cart, "cake")
+    self.age(self.n1, 9 * DAY)  # The first value would have expired, and the second has not.
+    self.assertEqual(len(self.records(self.n1)["saved"]), 1)
+    self.assertIsNone(here.view(ada).user)
 
   def test_a_login_and_a_logout_outlast_their_node(self):
     here, there = self.start_site(self.n1), self.start_site(self.n3)

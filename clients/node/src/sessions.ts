@@ -19,7 +19,7 @@ const PREFIX_BYTES_MAX = 4000;
 const RESERVE_MS_MIN = HOUR_MS;
 /** An export and an import move the expiries of one batch apart by less than this. */
 const SAME_BATCH_MS = 5000;
-/** The Redis port gives this time to live to a deadline that has to outlive any value. */
+/** A deadline with this time to live outlives any value whose lifetime is 30 days at most. */
 const LONG_DEADLINE_TTL_MS = (60 * 24 + 1) * HOUR_MS;
 /** Of so many sessions in doubt, a store remembers that it has asked. */
 const QUESTIONS_MAX = 32_768;
@@ -229,9 +229,10 @@ export class Sessions {
     return (await this.#majority.readAtAll(keys)) ?? answer;
   }
 
-  /** Writes the deadline alone. Version 0.4.0 ignores it unless it expires with the saved value. */
+  /** Writes the deadline alone. */
   async #shorten(session: Session, end: number, lifetimeMs: number): Promise<Session> {
-    const ttlMs = ttlUntil(session.savedUntil);
+    // A save that this request has missed may expire later than the value that it has read.
+    const ttlMs = Math.max(ttlUntil(session.savedUntil), LONG_DEADLINE_TTL_MS);
     const batch = deadlineOf(this.#prefix + session.id, end, lifetimeMs);
     await this.#client.transact({}, batch, { ttlMs });
     return { ...session, lifetimeMs, deadline: end, end };

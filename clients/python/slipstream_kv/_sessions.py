@@ -24,7 +24,7 @@ _DEADLINE_PREFIX = "deadline:"
 _RESERVE_MIN = 3600
 # An export and an import move the expiries of one batch apart by less than this.
 _SAME_BATCH_SECONDS = 5
-# The Redis port gives this time to live to a deadline that has to outlive any value.
+# A deadline with this time to live outlives any value whose lifetime is 30 days at most.
 _LONG_DEADLINE_TTL = (60 * 24 + 1) * 3600
 # Of so many sessions in doubt, a store remembers that it has asked.
 _QUESTIONS_MAX = 32_768
@@ -139,9 +139,9 @@ class Sessions:
       return session
     is_shortened = session.has_deadline and lifetime < session.lifetime - _ROUNDING_SECONDS
     if end < session.deadline and is_shortened:
-      # Version 0.4.0 ignores a deadline that does not expire with the saved value.
+      # A save that this request has missed may expire later than the value that it has read.
       self._db.transact({}, _deadline_of(session.key, end, lifetime, session.is_draft),
-                        ttl=_ttl_until(session.saved_until))
+                        ttl=max(_ttl_until(session.saved_until), _LONG_DEADLINE_TTL))
       return session._replace(lifetime=lifetime, deadline=end, end=end)
     if end < session.deadline == session.end:  # No keep-alive would move that.
       return session

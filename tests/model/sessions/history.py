@@ -8,8 +8,8 @@
   a:mirror  gives all records new versions, in any order
   a:cut     cuts the node off, until heal
   sync      delivers all that can be delivered; tick lets time pass
-  stores    as the first step, lets all shorten as the libraries do
-  mixed     as the first step, makes c a node of 0.4.0
+  short     as the first step, lets all shorten without a long deadline, as libraries of 0.6.0 do
+  upgrade   ends that, and the saves of 0.3.0; what they have stored stays
 
 Records arrive singly and in any order, at most DELAY ticks after there is a link.
 """
@@ -19,7 +19,7 @@ import random
 import re
 from typing import NamedTuple
 
-from rules import ALL, DELETE, KINDS, MAX_AGE, NEVER, RELEASED, Record, Rule, Session, just_before
+from rules import ALL, DELETE, KINDS, MAX_AGE, NEVER, Record, Rule, Session, just_before
 
 NODES = "abc"
 DELAY = 2
@@ -30,7 +30,6 @@ class Limit(enum.Enum):
   """After each of these events a promise may break."""
   TORN_SAVE = "A node is cut off when a value has left it, and the deadline has not."
   RACED_SHORTENING = "A shortening without a long deadline races another write."
-  RELEASED_READER = "A node of 0.4.0 acts on a value whose deadline is under way."
   NO_RESERVE = "A value of 0.3.0 expires before the keep-alive of an earlier one."
   STALE_DEADLINE = "A value of 0.3.0 is mirrored with the deadline of an earlier save."
 
@@ -48,7 +47,8 @@ class Run:
 
   def __init__(self, rules: frozenset, seed: int):
     self.limits = set()
-    self._rules = dict.fromkeys(NODES, rules)
+    self._rules = self._upgraded_rules = rules
+    self._is_upgraded = False
     self._rng, self._haste = random.Random(seed), 0.3 if seed else 0
     self._records = {node: {} for node in NODES}
     self._mail, self._cut, self._healed_at = [], None, 0
@@ -65,6 +65,8 @@ class Run:
   def first_fault(self, history: str) -> str | None:
     for self._step, step in enumerate(history.split() + ["heal"] + ["tick"] * 2 * MAX_AGE, 1):
       node, verb, ticks, value = _STEP.fullmatch(step).groups()
+      if verb == "old" and self._is_upgraded:
+        verb = "set"
       if verb in ("set", "exp", "old", "del"):
         self._request(node, verb, int(ticks or 0) or NEVER, int(value or self._step))
       else:
@@ -83,7 +85,7 @@ class Run:
     if session.value and self._logout not in awaited:
       if self._saved_at[session.value] < self._logout:
         return "logout undone"
-    if awaited and (node == self._cut or self._rules[node] == RELEASED):
+    if awaited and node == self._cut:
       return None  # It cannot know better.
     # A keep-alive raises no doubt, so until the rest arrives it vouches for any value.
     is_vouched = awaited and "keep-alive" in session.records
@@ -104,7 +106,7 @@ class Run:
 
   def _read(self, node: str) -> tuple[Session, dict]:
     """Returns the session, and the node's records with those that its question has brought."""
-    rules, records = self._rules[node], dict(self._records[node])
+    rules, records = self._rules, dict(self._records[node])
     session = Session(rules, records, self._now)
     if session.value and not session.is_in_doubt:
       return session, records
@@ -122,7 +124,7 @@ class Run:
     return self._rng.sample(peers, len(peers))
 
   def _request(self, node: str, verb: str, lifetime: float, value: int):
-    rules, is_raced = self._rules[node], bool(self._mail)
+    rules, is_raced = self._rules, bool(self._mail)
     session, self._records[node] = self._read(node)
     self._is_serial &= not is_raced
     self._is_timely &= not self._cut
@@ -140,8 +142,6 @@ class Run:
       batch = session.expire(lifetime, self._step)
       if is_raced and "deadline" in batch and Rule.WRITE_LONG not in rules:
         self.limits.add(Limit.RACED_SHORTENING)
-      if is_raced and rules == RELEASED and session.is_bare:
-        self.limits.add(Limit.RELEASED_READER)
     else:
       batch = (session.set(value, lifetime, self._step) if verb == "set" else
                {"saved": (value, just_before(end, self._step))})
@@ -164,14 +164,11 @@ class Run:
   def _on_sync(self, _):
     self._deliver(lambda mail: True)
 
-  def _on_stores(self, _):
-    self._rules = dict.fromkeys(NODES, self._rules["a"] - {Rule.WRITE_LONG})
+  def _on_short(self, _):
+    self._rules -= {Rule.WRITE_LONG}
 
-  def _on_mixed(self, _):
-    rules = self._rules["a"]
-    if Rule.SPARE_RELEASED in rules:
-      rules -= {Rule.WRITE_LONG}
-    self._rules = {"a": rules, "b": rules, "c": RELEASED}
+  def _on_upgrade(self, _):
+    self._rules, self._is_upgraded = self._upgraded_rules, True
 
   def _on_cut(self, node: str):
     self._on_heal(node)
@@ -193,7 +190,7 @@ class Run:
 
   def _on_import(self, node: str):
     (records, self._value), self._logout = self._backup, 0
-    batch = dict.fromkeys(KINDS, DELETE) if Rule.LIFT_MARKER in self._rules[node] else {}
+    batch = dict.fromkeys(KINDS, DELETE) if Rule.LIFT_MARKER in self._rules else {}
     self._copy(node, batch | {kind: record[1:] for kind, record in records.items()})
 
   def _on_mirror(self, node: str):

@@ -18,7 +18,6 @@ class Rule(enum.Enum):
   LONG_COUNTS = "So does a long one."
   LONG_IS_EXACT = "The deadline of a long lifetime is not taken for a long deadline."
   WRITE_LONG = "A shortening writes a long deadline."
-  SPARE_RELEASED = "It does not while a reader of 0.4.0 may be there."
   EXPIRE_SAVES_NOTHING = "EXPIRE never writes the saved value."
   PLAIN_SET_SAVES = "A SET without an expiry is a save."
   LOGOUT_WAITS = "A logout waits for all members that are reachable."
@@ -28,7 +27,6 @@ class Rule(enum.Enum):
 
 
 ALL = frozenset(Rule)
-RELEASED = frozenset({Rule.SAME_EXPIRY_COUNTS})  # The rules of 0.4.0.
 
 
 class Record(NamedTuple):

@@ -17,12 +17,11 @@ NEEDS = {
     Rule.ASK_ALL: ("c:cut c:set1 tick heal", "outlives"),
     Rule.DOUBT_NEWER: ("a:set1 sync tick a:set3", "expired value"),
     Rule.HOLD: ("a:set1 c:cut tick c:exp6", "outlives"),
-    Rule.NEWER_COUNTS: ("stores a:set6 sync tick a:set1 b:exp1", "outlives"),
+    Rule.NEWER_COUNTS: ("short a:set6 sync tick a:set1 b:exp1", "outlives"),
     Rule.SAME_EXPIRY_COUNTS: ("a:set3 a:mirror", "outlives"),
     Rule.LONG_COUNTS: ("a:set5 a:exp1 a:mirror", "outlives"),
     Rule.LONG_IS_EXACT: ("a:set6 sync tick a:old6", "wrong end"),
     Rule.WRITE_LONG: ("a:set5 sync tick a:set5 b:exp1", "outlives"),
-    Rule.SPARE_RELEASED: ("mixed a:set5 sync a:exp1", "outlives"),
     Rule.EXPIRE_SAVES_NOTHING: ("a:set0 sync a:set0 b:exp3", "save undone"),
     Rule.PLAIN_SET_SAVES: ("a:set0=1 sync a:set0 b:set0=1", "save undone"),
     Rule.LOGOUT_WAITS: ("a:set5 sync a:del b:set5", "lost"),
@@ -33,8 +32,7 @@ NEEDS = {
 
 LIMITS = {
     Limit.TORN_SAVE: ("c:cut c:set1 heal c:cut", "outlives"),
-    Limit.RACED_SHORTENING: ("stores a:set5 sync tick a:set5 b:exp1", "outlives"),
-    Limit.RELEASED_READER: ("mixed a:set1 tick c:exp6", "outlives"),
+    Limit.RACED_SHORTENING: ("short a:set5 sync tick a:set5 b:exp1", "outlives"),
     Limit.NO_RESERVE: ("a:old3 tick a:exp3 a:old1", "save undone"),
     Limit.STALE_DEADLINE: ("a:set3 sync tick a:old3 a:mirror", "wrong end"),
 }
@@ -45,8 +43,8 @@ SCENARIOS = {
     "partitions": ("sync", ["{node}:cut", "heal"]),
     "logouts in partitions": ("sync", ["{node}:cut", "heal", "{node}:del"]),
     "mirrors": ("sync", ["{node}:mirror", "{node}:del"]),
-    "libraries": ("stores", ["{node}:old{ticks}", "{node}:cut", "heal"]),
-    "released versions": ("mixed", ["{node}:old{ticks}", "{node}:mirror", "{node}:cut", "heal"]),
+    "stored sessions": ("short", ["{node}:old{ticks}", "{node}:cut", "heal"]),
+    "upgrades": ("short", ["{node}:old{ticks}", "{node}:mirror", "{node}:cut", "heal", "upgrade"]),
 }
 
 
