@@ -93,10 +93,8 @@ var codeNames = map[codes.Code]string{
 
 // errorAt returns the error of one attempt at a node. The reason may be empty.
 func errorAt(endpoint string, code codes.Code, reason, message string) *Error {
-	// The second is how 0.2.0 refuses the level serial.
-	if code == codes.Unimplemented ||
-		reason == "MESSAGE_INVALID" && strings.HasPrefix(message, "level:") {
-		code, reason = codes.Unimplemented, "SERVER_OLD"
+	if code == codes.Unimplemented {
+		reason = "SERVER_OLD"
 		message = "the node's version is too old for this call: " + message
 	}
 	err := &Error{Reason: reason, Code: code, Message: message, Endpoint: endpoint}

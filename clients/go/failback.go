@@ -122,7 +122,7 @@ func askIfWell(ctx context.Context, conn *connection) (bool, *Error) {
 	if err != nil {
 		return false, errorOfRPC(conn.endpoint, err, trailer)
 	}
-	// Version 0.2.0 has no epochs, and a system may not tell the size of a disk.
+	// A node names no phase before its first epoch, and a system may not tell the size of a disk.
 	phase := status.GetEpoch().GetPhase()
 	isInPhase := phase == pb.MemberPhase_MEMBER_PHASE_UNSPECIFIED ||
 		phase == pb.MemberPhase_MEMBER_PHASE_READY

@@ -174,9 +174,6 @@ func (f *follower) deletedKeys(beside *watchStream) (keys []string, _ *Error) {
 			return keys, nil
 		}
 	}
-	if err.Reason == "TOKEN_TOO_OLD" { // Version 0.2.0 cannot start over.
-		return keys, nil
-	}
 	return nil, err
 }
 

@@ -49,9 +49,6 @@ func openWatchStream(
 		}
 		return s.call.Recv()
 	})
-	if err == nil && request.Expiry && !first.Expiry {
-		err = errorAt(conn.endpoint, codes.Unimplemented, "", "it cannot tell of expiry")
-	}
 	if err != nil {
 		s.close()
 		return nil, nil, err

@@ -155,7 +155,6 @@ class ClusterTest(scenario.DriverTestCase):
 class RoutineTest(scenario.DriverTestCase):
 
   def test_it_reaches_a_unix_socket_and_shows_no_certificate_there(self):
-    self.skip_for_released_daemons("nodes before 0.6.0 listen on no Unix socket")
     # The path of a socket must be short, and that of the test's directory is not.
     path = Path(self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")), "socket")
     node = self.start_node(f"--listen-unix={path}")

@@ -27,7 +27,6 @@ class LateWritesTest(scenario.DriverTestCase):
     self.addCleanup(self.relay.close)
 
   def test_a_write_that_its_link_has_held_up_undoes_no_later_one(self):
-    self.skip_for_released_daemons("nodes before 0.6.0 take a write however late it arrives")
     db = self.client(self.relay, self.node)
     db.put(key="single", value="old")
     channel = self.enterContext(grpc.insecure_channel(self.relay.endpoint))
@@ -46,7 +45,6 @@ class LateWritesTest(scenario.DriverTestCase):
     self.assertEqual([self.node.get(key).value for key in (b"single", b"many")], [b"second"] * 2)
 
   def test_a_write_that_has_timed_out_at_the_only_endpoint_undoes_no_later_one(self):
-    self.skip_for_released_daemons("nodes before 0.6.0 take a write however late it arrives")
     db = self.client(self.relay)
     db.put(key="key", value="old")
     channel = self.enterContext(grpc.insecure_channel(self.relay.endpoint))
@@ -78,8 +76,8 @@ class LateWritesTest(scenario.DriverTestCase):
     for write, moment in begun.items():
       write.result()
       self.assertGreaterEqual(ended[write] - moment, ARRIVAL_SECONDS)
-    self.assertLess(min(ended.values()), max(begun.values()) + ARRIVAL_SECONDS,
-                    "keepalive has not ended the last write early")
+    self.assert_in_time(min(ended.values()) - max(begun.values()), ARRIVAL_SECONDS,
+                        "keepalive's end of the last write")
 
   def test_a_client_whose_clock_is_behind_still_writes(self):
     self.node.stop()

@@ -128,10 +128,6 @@ class DriverTestCase(nodes.NetworkTestCase):
         SECONDS_MAX)
     return driver
 
-  def skip_for_released_daemons(self, reason: str):
-    if flags.daemon != harness.SLIPSTREAMD:
-      self.skipTest(reason)
-
   def client_of_each(self, **options) -> list:
     """Returns a client for each node, which begins there and knows the others."""
     return [self.client(*self.nodes[i:], *self.nodes[:i], **options) for i in range(3)]

@@ -3,6 +3,8 @@
 
 import shutil
 
+import grpc
+
 from tests import harness
 from tests.clients import scenario
 from tests.harness import cluster
@@ -118,6 +120,21 @@ class OneNodeTest(EventsTestCase):
     db.watch(name="w", present=True, progress=True, token=token)
     self.assertEqual(self.next_event(db), ("put", "stays", "2"))
     self.assertEqual(db.watch_token(name="w"), token)
+    self.assertEqual(self.events_until_current(db), [("delete", "gone", "")])
+
+  def test_the_deletes_are_asked_for_again_if_their_token_becomes_too_old_meanwhile(self):
+    front = Proxy(self.start_node().endpoint)
+    self.addCleanup(front.close)
+    db = self.client(front)
+    db.put(key="gone", value="1")
+    db.watch(name="first", present=True, progress=True)
+    harness.wait_until(lambda: db.watch_next(name="first")["kind"] == "current")
+    token = db.watch_token(name="first")
+    db.delete(key="gone")
+    # A node ends a call so if its floor rises while it reads what the token has missed.
+    front.refusal_code = grpc.StatusCode.FAILED_PRECONDITION
+    front.refusals["Watch", front.calls["Watch"] + 2] = "TOKEN_TOO_OLD"
+    db.watch(name="w", present=True, progress=True, token=token)
     self.assertEqual(self.events_until_current(db), [("delete", "gone", "")])
 
   def test_a_present_state_that_is_lost_comes_anew_though_the_watch_has_an_older_token(self):

@@ -55,10 +55,7 @@ export class Failure implements ErrorFacts {
     readonly token = "",
   ) {
     this.code = grpc.status[code];
-    // A level that a node does not know is a wrong field to it.
-    const isOld =
-      code === grpc.status.UNIMPLEMENTED ||
-      (reason === "MESSAGE_INVALID" && detail.startsWith("level:"));
+    const isOld = code === grpc.status.UNIMPLEMENTED;
     this.reason = isOld ? "SERVER_OLD" : reason || this.code;
     this.isAnswer = reason !== "";
     this.isUnsent = code === grpc.status.UNAVAILABLE && UNSENT.test(detail);

@@ -65,7 +65,7 @@ export async function isNodeReady(connection: Connection, token: () => string): 
 
 function isStatusWell(status: Response<"Status">): boolean {
   const { replication, epoch, diskBytes, diskFreeBytes } = status;
-  // Version 0.2.0 has no epochs, and a system may not tell the size of a disk.
+  // A node names no phase before its first epoch, and a system may not tell the size of a disk.
   const isInPhase = !epoch?.phase || epoch.phase === MemberPhase.MEMBER_PHASE_READY;
   const hasRoom = diskBytes === "0" || Number(diskFreeBytes) >= DISK_FREE_BYTES_MIN;
   const isBehind = replication?.voteProblem || replication?.catchingUp;

@@ -165,10 +165,6 @@ export class Watch implements AsyncIterable<WatchEvent> {
         if (response.current) return keys;
       }
       throw new Failure(connection.endpoint, status.CANCELLED, "", "the watch has ended");
-    } catch (error) {
-      // Version 0.2.0 cannot start over.
-      if (error instanceof Failure && error.reason === "TOKEN_TOO_OLD") return keys;
-      throw error;
     } finally {
       if (side) this.#cancel(side.stream);
     }
@@ -240,9 +236,6 @@ export class Watch implements AsyncIterable<WatchEvent> {
     try {
       const first = this.#isClosed ? undefined : await stream.next(limitMs);
       if (!first) throw new Failure(endpoint, status.CANCELLED, "", "the watch has ended");
-      if (this.#expiry && !first.expiry) {
-        throw new Failure(endpoint, status.UNIMPLEMENTED, "", "the node cannot tell of expiry");
-      }
       return { connection, stream, first };
     } catch (error) {
       this.#cancel(stream);
@@ -253,7 +246,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** Throws unless the watch can go on after the error. */
   #learn(connection: Connection, error: unknown): void {
     if (!(error instanceof Failure)) throw error;
-    if (error.reason === "TOKEN_TOO_OLD" && !this.#mayStartOver) this.#mayStartOver = true;
+    if (error.reason === "TOKEN_TOO_OLD") this.#mayStartOver = true;
     else if (this.#failover.judge(connection, error)) this.#failover.leave(error);
     else throw refusalOf(error);
   }

@@ -67,9 +67,8 @@ def of(error: Any, endpoint: str) -> Error:
     return error
   code, message = error.code().name, error.details() or ""
   reason = trailer(error, "slipstream-reason") or code
-  # The second is how 0.2.0 refuses the level serial.
-  if code == "UNIMPLEMENTED" or (reason == "MESSAGE_INVALID" and message.startswith("level:")):
-    return server_old(endpoint)
+  if code == "UNIMPLEMENTED":
+    return Error("SERVER_OLD", code, "the node's version is too old for this call", endpoint)
   kind = Conflict if reason == "TRANSACTION_CONFLICT" else Error
   return kind(reason, code, message, endpoint)
 
@@ -78,8 +77,3 @@ def from_result(result: Any, endpoint: str) -> Error:
   """Translates the result of a pipelined operation that has failed."""
   code = _CODE_NAMES.get(result.code, "UNKNOWN")
   return Error(result.reason or code, code, result.message, endpoint)
-
-
-def server_old(endpoint: str) -> Error:
-  return Error("SERVER_OLD", "UNIMPLEMENTED", "the node's version is too old for this call",
-               endpoint)

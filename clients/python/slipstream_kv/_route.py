@@ -17,7 +17,7 @@ _ANSWER_SECONDS_MAX = 3.0
 # A node that has just met its peers does not know yet that it is behind, so it is asked twice.
 _SECOND_OPINION_SECONDS = 1.0
 _DISK_FREE_BYTES_MIN = 64 << 20
-# A node of version 0.2.0 names no phase.
+# A node names no phase before its first epoch.
 _READY_PHASES = (admin_pb2.MEMBER_PHASE_READY, admin_pb2.MEMBER_PHASE_UNSPECIFIED)
 # A node that fails so soon after a return only looked ready, and is left alone for ever longer.
 _RELAPSE_SECONDS = 60.0

@@ -151,11 +151,7 @@ class Watcher:
       seconds = _SILENCE_SECONDS_MAX
     stream = _Stream(connection, self._request)
     self._side_calls.append(stream)
-    response = await stream.read(seconds)
-    if self._request.expiry and not response.expiry:
-      stream.cancel()
-      raise _errors.server_old(connection.endpoint)
-    return stream, response
+    return stream, await stream.read(seconds)
 
   async def _recover(self, cause: Exception) -> None:
     """Prepares for the next call. Raises if that would fail like the last."""
@@ -224,9 +220,8 @@ class Watcher:
         keys.update(event.key for event in response.events if event.deleted)
         if response.current:
           break
-    except (grpc.RpcError, Error) as cause:
-      if _errors.of(cause, "").reason != "TOKEN_TOO_OLD":  # Version 0.2.0 cannot start over.
-        raise
+    except (grpc.RpcError, Error):
+      raise  # _recover needs the call to judge its node.
     except BaseException:
       self._end_call()  # If the program goes on, the response that waits has to come again.
       raise
