@@ -15,8 +15,7 @@ groups:
           summary: "{{ $labels.instance }} does not answer Prometheus"
           runbook: docs/operating.md#slipstreamnodedown
 
-      # A non-voter may be away, and may miss the others. With "unless", the rule also holds for
-      # nodes of a version that tells no roles.
+      # A non-voter may be away, and may miss the others.
       - alert: SlipstreamPeerUnreachable
         expr: >-
           slipstream_peer_up == 0

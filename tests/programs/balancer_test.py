@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Two balancers with the file of examples/redis, or that of 0.5.0, keep one order of commands.
+"""Two balancers with the file of examples/redis keep one order of commands.
 
 The nodes are far apart, so a client that changes to the other one too early misses writes.
 """
@@ -10,7 +10,6 @@ import socket
 import ssl
 import subprocess
 import threading
-import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -19,9 +18,7 @@ from tests.harness import cluster, network, nodes, ports
 
 ROOT = Path(os.path.abspath(__file__)).parents[2]
 CONFIGURATION = (ROOT / "examples/redis/haproxy.cfg").read_text()
-RELEASED_CONFIGURATION = (ROOT / "tests/programs/testdata/haproxy_0.5.0.cfg").read_text()
 DELAY_SECONDS = 0.03
-PAUSE_SECONDS = 2
 TCP_REPAIR = 19
 # The example's ports are free, as this program has a network of its own.
 BALANCERS = ("127.0.0.1", "127.0.0.2")
@@ -43,7 +40,6 @@ class BalancerTest(nodes.NetworkTestCase):
     self.tls.load_cert_chain(self.path("admin/tls.crt"), self.path("admin/tls.key"))
     self.nodes = list(map(self.start_member, ("n1", "n2"), self.network.hosts))
     cluster.wait_for_votes(self.nodes)
-    self.balancers = []
     # For each balancer: the answers to INCR, and how many connections have brought one.
     self.counts = {address: [] for address in BALANCERS}
     self.connection_counts = dict.fromkeys(BALANCERS, 0)
@@ -53,8 +49,8 @@ class BalancerTest(nodes.NetworkTestCase):
     self.cert("node", name, f"--host={host.address},{','.join(BALANCERS)}", f"--out={tls_dir}")
     node = cluster.SecureNode(self.path(name), self.path("admin"), name=name, listen=host.endpoint,
                               peers=",".join(nodes.endpoints_of(self.network.hosts)),
-                              flags=(f"--tls-dir={tls_dir}", "--admin-listen=0.0.0.0:7480",
-                                     "--redis-listen=0.0.0.0:6379", "--redis-keys=*=local"))
+                              flags=(f"--tls-dir={tls_dir}", "--redis-listen=0.0.0.0:6379",
+                                     "--redis-keys=*=local"))
     node.program = (*host.prefix, self.program)
     self.addCleanup(node.discard)
     return node.start()
@@ -62,16 +58,12 @@ class BalancerTest(nodes.NetworkTestCase):
   def start_balancers(self, configuration: str):
     Path(self.path("haproxy.cfg")).write_text(configuration)
     first, second = (host.address for host in self.network.hosts)
-    while self.balancers:
-      self.balancers[-1].kill()
-      self.balancers.pop().wait()
     for address in BALANCERS:
       balancer = subprocess.Popen(["/usr/sbin/haproxy", "-f", self.path("haproxy.cfg")],
                                   cwd=self.path("ca"),
                                   env=harness.environment(NODE1=first, NODE2=second, BIND=address))
       self.addCleanup(balancer.wait)
       self.addCleanup(balancer.kill)
-      self.balancers.append(balancer)
 
   def count(self, address: str, is_over: threading.Event):
     """Keeps each connection for as long as it works, and then makes the next at once."""
@@ -116,27 +108,10 @@ class BalancerTest(nodes.NetworkTestCase):
       goal = len(counts) + 10
       harness.wait_until(lambda: len(counts) >= goal, nodes.SECONDS_MAX, "the client counts")
 
-  def seconds_to_connect(self) -> float:
-    begin = time.monotonic()
-    ports.Client(f"{BALANCERS[0]}:6379", self.tls).close()
-    return time.monotonic() - begin
-
-  def test_no_write_is_lost_when_the_active_node_stops_and_returns(self):
-    self.start_balancers(RELEASED_CONFIGURATION)
-    with self.counting():
-      with self.connecting_anew():
-        self.assertEqual(self.nodes[0].stop(), 0)
-      with self.connecting_anew():
-        self.nodes[0].start()
-    harness.wait_until(lambda: self.seconds_to_connect() < PAUSE_SECONDS, nodes.SECONDS_MAX,
-                       "new connections wait no more")
-
-  def test_no_write_is_lost_on_the_way_from_the_released_file_to_a_group(self):
+  def test_no_write_is_lost_when_the_nodes_form_a_group_and_the_active_one_stops(self):
     first, second = self.nodes
-    self.start_balancers(RELEASED_CONFIGURATION)
+    self.start_balancers(CONFIGURATION)
     with self.counting():
-      with self.connecting_anew():
-        self.start_balancers(CONFIGURATION)
       for node in (second, first):
         self.assertEqual(node.stop(), 0)
         node.flags += ("--redis-group=shop",)
@@ -164,12 +139,6 @@ class BalancerTest(nodes.NetworkTestCase):
     gone.socket.setsockopt(socket.IPPROTO_TCP, TCP_REPAIR, 1)
     gone.close()
     harness.wait_until(connect, what="the only place is free again").close()
-
-  def test_one_node_serves_if_none_is_ready(self):
-    self.assertEqual(self.nodes[0].stop(), 0)
-    self.start_balancers(RELEASED_CONFIGURATION.replace("/readyz", "/never"))
-    with self.counting():
-      self.assertTrue(self.nodes[1].get(b"redis/0/count").value)
 
 
 if __name__ == "__main__":

@@ -33,5 +33,3 @@ spec:
               app.kubernetes.io/name: slipstream-redis
       ports:
         - {port: 6379}
-        # For a ConfigMap with the HAProxy file of version 0.5.0.
-        - {port: 7480}
