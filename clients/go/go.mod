@@ -2,6 +2,8 @@ module slipstream
 
 go 1.19
 
+// These are the least versions that a program gets from a module proxy, and no test uses them. The
+// tests run with Debian 12's Go 1.19, gRPC 1.33 and protobuf 1.28: use_debian_packages.sh.
 require (
 	golang.org/x/sys v0.21.0
 	google.golang.org/grpc v1.64.1
