@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Nodes and edges of the last release run beside those of this tree, and are upgraded one by one.
 
-tests/released/upgrade_test.sh gets that release's daemon, and runs this.
+`tools/test.sh --all --stage=upgrade` gets that release's daemon, and runs this.
 """
 
 import argparse
@@ -186,10 +186,10 @@ class ClusterTest(UpgradeTestCase):
                                 SLIPCTL_TLS_DIR=self.path("shop")).code == 0]
     self.assertEqual(taken, [("n1", "shop/a"), ("n2", "shop/a")])
 
-  def test_members_go_back_while_the_last_one_is_not_upgraded(self):
+  def test_an_upgraded_cluster_goes_back_node_by_node(self):
     nodes = self.start_with_certificates()
     with PatientLoad(nodes) as load:
-      for program, node in itertools.product((cluster.Node.program, (released,)), nodes[:2]):
+      for program, node in itertools.product((cluster.Node.program, (released,)), nodes):
         self.restart(node, program)
         cluster.wait_for_votes(nodes)
         load.wait_for_progress(nodes, 20)

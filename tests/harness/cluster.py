@@ -126,10 +126,8 @@ def wait_for_votes(nodes: List[Node]):
   """
   for node in nodes:
     wait_for_outcome("OK", node.multi_get, [b"never written"], level=kv.LEVEL_ALL)
-  # A released version has no epochs, and keeps the others from founding one.
-  if all(node.report().HasField("epoch") for node in nodes):
-    wait_until_none(lambda: [node.name for node in nodes if not node.knows_all_voters_ready()],
-                    SECONDS_MAX)
+  wait_until_none(lambda: [node.name for node in nodes if not node.knows_all_voters_ready()],
+                  SECONDS_MAX)
 
 
 def wait_for_agreement(node: Node):
