@@ -50,7 +50,7 @@ class BalancerTest(nodes.NetworkTestCase):
     node = cluster.SecureNode(self.path(name), self.path("admin"), name=name, listen=host.endpoint,
                               peers=",".join(nodes.endpoints_of(self.network.hosts)),
                               flags=(f"--tls-dir={tls_dir}", "--redis-listen=0.0.0.0:6379",
-                                     "--redis-keys=*=local"))
+                                     "--redis-keys=*=local", "--redis-group=shop"))
     node.program = (*host.prefix, self.program)
     self.addCleanup(node.discard)
     return node.start()
@@ -108,21 +108,27 @@ class BalancerTest(nodes.NetworkTestCase):
       goal = len(counts) + 10
       harness.wait_until(lambda: len(counts) >= goal, nodes.SECONDS_MAX, "the client counts")
 
-  def test_no_write_is_lost_when_the_nodes_form_a_group_and_the_active_one_stops(self):
-    first, second = self.nodes
+  def await_roles(self) -> cluster.SecureNode:
+    """Returns the active node, once it knows the other as its standby."""
+
+    def find_active():
+      for node, other in (self.nodes, reversed(self.nodes)):
+        text = node.slipctl("status").text
+        if f"{node.name} (active)" in text and f"{other.name} (standby)" in text:
+          return node
+
+    return harness.wait_until(find_active, nodes.SECONDS_MAX, "one node is the other's standby")
+
+  def test_no_write_is_lost_when_each_node_stops_while_it_is_active(self):
+    self.await_roles()
     self.start_balancers(CONFIGURATION)
     with self.counting():
-      for node in (second, first):
-        self.assertEqual(node.stop(), 0)
-        node.flags += ("--redis-group=shop",)
-        node.start()
-        harness.wait_until(lambda: "n2 (active)" in second.slipctl("status").text,
-                           nodes.SECONDS_MAX, "the second node is active")
+      for _ in self.nodes:
+        active = self.await_roles()
+        with self.connecting_anew():
+          self.assertEqual(active.stop(), 0)
+        active.start()
         cluster.wait_for_votes(self.nodes)
-      harness.wait_until(lambda: "n1 (standby)" in second.slipctl("status").text,
-                         nodes.SECONDS_MAX, "the first node is a standby")
-      with self.connecting_anew():
-        self.assertEqual(second.stop(), 0)
 
   def test_a_client_that_has_vanished_gives_its_place_back(self):
     self.start_balancers(CONFIGURATION.replace("CONNECTIONS_MAX-400", "CONNECTIONS_MAX-1"))
