@@ -47,7 +47,7 @@ services:
 
   # Leads all Redis clients to the active node.
   redis:
-    image: haproxy:2.6
+    image: haproxy:3.5
     command: [haproxy, -f, /haproxy.cfg]
     environment: {NODE1: n1, NODE2: n2, NODE3: n3, FOLLOW_DNS: "true", BIND: 0.0.0.0}
     read_only: true
@@ -83,7 +83,7 @@ services:
 
   prometheus:
     <<: *after-certificates
-    image: prom/prometheus:v2.53.0
+    image: prom/prometheus:v3.16.0
     user: "65534:65534"
     ports: ["127.0.0.1:9090:9090"]
     volumes:
@@ -92,7 +92,7 @@ services:
       - prometheus-tls:/tls:ro
 
   grafana:
-    image: grafana/grafana:11.1.0
+    image: grafana/grafana:13.3.2
     ports: ["127.0.0.1:3000:3000"]
     environment:
       # Everybody may look, and nobody can log in.

@@ -21,7 +21,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: haproxy
-          image: haproxy:2.6
+          image: haproxy:3.5
           command: [haproxy, -f, haproxy.cfg]
           workingDir: /balancer
           env:
