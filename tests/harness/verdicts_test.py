@@ -79,8 +79,10 @@ class VerdictsTest(harness.TestCase):
 
   def told_of(self, body) -> list:
     case = type("Case", (harness.TestCase,), {"test_it": body})("test_it")
-    os.makedirs(self.path("outputs"), exist_ok=True)
-    with (mock.patch.dict(os.environ, TEST_UNDECLARED_OUTPUTS_DIR=self.path("outputs")),
+    folders = {"TEST_UNDECLARED_OUTPUTS_DIR": self.path("outputs"), "TEST_TMPDIR": self.path("tmp")}
+    for folder in folders.values():
+      os.makedirs(folder, exist_ok=True)
+    with (mock.patch.dict(os.environ, folders),
           contextlib.redirect_stderr(io.StringIO()) as log):
       verdicts.Runner(io.StringIO()).run(case)
     return re.findall(r"(?m)^harness: (\S+)", log.getvalue())

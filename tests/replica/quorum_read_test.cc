@@ -38,7 +38,8 @@ class QuorumReadTest : public testing::TestWithParam<Fault> {
       absl::StatusOr<PeerResponse> response = absl::UnavailableError("gone");
       if (std::holds_alternative<ReadVersionsRequest>(call.request) || !failing.contains(to)) {
         storage::Lsn lsn = 0;
-        response = cluster_.at(to).Answer(call.request, cluster_.now(), &lsn);
+        response =
+            cluster_.at(to).Answer(call.request, cluster_.now(), &lsn, cluster_.at(0).caller());
       } else if (GetParam() == Fault::kSilence) {
         continue;
       }

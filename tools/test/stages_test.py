@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-STAGES = Path(__file__).absolute().with_name("stages.sh")
+STAGES = Path(__file__).resolve().with_name("stages.sh")
 SCRIPT = """set -euo pipefail
 source "$0"
 remember "$1"
