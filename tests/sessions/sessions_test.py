@@ -172,7 +172,7 @@ class RecordsTest(SiteTestCase):
         (cases.BARE, 34, ["quorum", "all"]),
         (cases.BARE, 34, ["quorum", "all"]),
         ({cases.DEADLINE: (cases.Deadline(2, 3), 20)}, 2, ["quorum"]),
-        ({cases.DEADLINE: (cases.Deadline(2, 2), cases.LONG)}, 2, ["quorum"]),
+        ({cases.DEADLINE: (cases.Deadline(2, 2), cases.LONG)}, 2, []),
         (cases.imported(cases.LIVE), 10, ["quorum"]),
         (cases.LIVE, 10, []),
         (cases.ETERNAL, cases.NEVER, []),

@@ -63,7 +63,7 @@ export interface Session {
 interface Deadline {
   readonly end: number;
   readonly lifetimeMs: number;
-  /** It is newer than the value, and expires with it. */
+  /** It is newer than the value, and expires with it or is long. */
   readonly isCertain: boolean;
 }
 
@@ -370,11 +370,11 @@ function deadlineIn([saved, record]: Records): Deadline | undefined {
   const [end, lifetimeMs] = [Number(words[1]), Number(words[2])];
   const [until, savedUntil] = [expiryOf(record), expiryOf(saved)];
   const isLong = Math.abs(until - (end - lifetimeMs) - LONG_DEADLINE_TTL_MS) < RESERVE_MS_MIN / 2;
-  const hasSameExpiry = Math.abs(until - savedUntil) < SAME_BATCH_MS;
+  const fits = Math.abs(until - savedUntil) < SAME_BATCH_MS || (isLong && until > savedUntil);
   const isNewer = isAfter(record.version, saved.version);
   // An import or a mirror gives new versions in any order, so an older deadline may count too.
-  if (!(isNewer || hasSameExpiry || (isLong && until > savedUntil))) return undefined;
-  return { end: Math.min(end, savedUntil), lifetimeMs, isCertain: isNewer && hasSameExpiry };
+  if (!(isNewer || fits)) return undefined;
+  return { end: Math.min(end, savedUntil), lifetimeMs, isCertain: isNewer && fits };
 }
 
 /** Says whether nothing but the saved value's expiry tells when the session ends. */

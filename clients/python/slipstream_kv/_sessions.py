@@ -66,7 +66,7 @@ class _Deadline(NamedTuple):
   end: float
   lifetime: float
   is_draft: bool
-  is_certain: bool  # It is newer than the value, and expires with it.
+  is_certain: bool  # It is newer than the value, and expires with it or is long.
 
 
 class _Question:
@@ -269,12 +269,12 @@ def _deadline_in(records: _Records) -> _Deadline | None:
   end, lifetime = int(words[1]) / 1000, int(words[2]) / 1000
   until, saved_until = _expiry_of(record), _expiry_of(saved)
   is_long = abs(until - (end - lifetime) - _LONG_DEADLINE_TTL) < _RESERVE_MIN / 2
-  has_same_expiry = abs(until - saved_until) < _SAME_BATCH_SECONDS
+  fits = abs(until - saved_until) < _SAME_BATCH_SECONDS or (is_long and until > saved_until)
   is_newer = record.version > saved.version
   # An import or a mirror gives new versions in any order, so an older deadline may count too.
-  if not (is_newer or has_same_expiry or (is_long and until > saved_until)):
+  if not (is_newer or fits):
     return None
-  return _Deadline(min(end, saved_until), lifetime, bool(words[3]), is_newer and has_same_expiry)
+  return _Deadline(min(end, saved_until), lifetime, bool(words[3]), is_newer and fits)
 
 
 def _is_bare(records: _Records) -> bool:

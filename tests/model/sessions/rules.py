@@ -11,7 +11,7 @@ LONG_TTL = 2 * MAX_AGE + HOUR
 class Rule(enum.Enum):
   ASK = "A value in doubt makes its reader ask."
   ASK_ALL = "If a majority leaves the value bare, the reader asks all members."
-  DOUBT_NEWER = "A newer deadline with another expiry leaves the value in doubt."
+  DOUBT_NEWER = "A newer deadline with another expiry leaves the value in doubt, unless it is long."
   HOLD = "No request prolongs an unproven session."
   NEWER_COUNTS = "A deadline that is newer than the value counts."
   SAME_EXPIRY_COUNTS = "So does one that expires with the value."
@@ -50,7 +50,7 @@ class Session:
     is_newer = saved and deadline and deadline.version > saved.version
     fits = saved and deadline and self._fits(saved, deadline, is_newer)
     counts = fits or (is_newer and Rule.NEWER_COUNTS in rules)
-    is_certain = is_newer and (deadline.expiry == saved.expiry or Rule.DOUBT_NEWER not in rules)
+    is_certain = is_newer and (fits or Rule.DOUBT_NEWER not in rules)
     self.is_in_doubt = saved and not is_certain and Rule.ASK in rules
     self.is_bare = saved and not counts and not keep_alive
     self.has_stale_deadline = saved and deadline and not counts
