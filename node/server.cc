@@ -283,7 +283,8 @@ absl::Status Server::Listen() {
   services_.push_back(MakeKvService(&serving_));
   services_.push_back(MakeAdminService(&admin_serving_));
   push_lanes_ = std::make_unique<PushLanes>(&peer_serving_, builder);
-  services_.push_back(MakePeerService(&peer_serving_, &peers_->back_channels(), push_lanes_.get()));
+  services_.push_back(MakePeerService(&peer_serving_, &peers_->back_channels(), push_lanes_.get(),
+                                      options_.on_client_refused));
   for (const std::unique_ptr<grpc::Service>& service : services_) {
     builder.RegisterService(service.get());
   }

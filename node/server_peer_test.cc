@@ -4,6 +4,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
 #include "base/error_reason.h"
 #include "base/key_id.h"
@@ -117,6 +118,20 @@ TEST_F(ServerPeerTest, TellsAPeerThatSendsNoChecksumHowToUpgrade) {
       TestServer::Call(server_.peer(), &v1::PeerService::Stub::PushRecords, Push(SomeRecord())),
       "upgrade it to 0.6.0 first");
   EXPECT_THAT(server_.Get("key"), StatusIs(absl::StatusCode::kNotFound));
+}
+
+TEST(ServerOldPeerTest, TellsItsOperatorOfACallerThatSendsNoChecksum) {
+  absl::Notification told;
+  ServerOptions options = TestServer::DefaultOptions();
+  options.on_client_refused = [&told](const absl::Status& why) {
+    EXPECT_THAT(std::string(why.message()), HasSubstr("upgrade it to 0.6.0 first"));
+    told.Notify();
+  };
+  TestServer server(options);
+  EXPECT_FALSE(TestServer::Call(server.peer(), &v1::PeerService::Stub::ExchangeRoots,
+                                v1::ExchangeRootsRequest())
+                   .ok());
+  EXPECT_TRUE(told.HasBeenNotified());
 }
 
 TEST_F(ServerPeerTest, RefusesListsThatAreNoLists) {

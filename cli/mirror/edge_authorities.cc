@@ -58,7 +58,7 @@ absl::Status CheckEdges(const std::set<std::string>& edges, const node::Certific
     return absl::FailedPreconditionError(absl::StrCat(
         "these edges do not have ", lack, " yet: ", ListEdgeLabels(unready.connected),
         "\nhint: run slipctl cert renew --publish, and repeat this command after their next "
-        "check-in"));
+        "check-in; if that does not help, slipctl status says why"));
   }
   if (!unready.unknown.empty()) {
     notes << "slipctl: warning: these edges are away or do not say whether they have " << lack

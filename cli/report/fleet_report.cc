@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "base/old_programs.h"
 #include "cli/report/mirror_report.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/table.h"
@@ -70,6 +71,12 @@ void AddEdgeProblems(const v1::ListEdgesResponse& fleet, std::vector<std::string
 
 void AddEdgeMachines(const v1::ListEdgesResponse& fleet, std::vector<std::string>& tasks) {
   using Edge = const v1::EdgeStatus&;
+  AddSome(
+      fleet, [](Edge edge) { return edge.connected() && !edge.has_report(); },
+      "No report comes from ",
+      absl::StrCat(", so nothing checks its copy. If its version is before 0.6.0, ",
+                   base::kHowToUpgrade, "."),
+      tasks);
   AddSome(
       fleet, [](Edge edge) { return edge.connected() && edge.report().disk_is_nearly_full(); },
       "The disk is nearly full at ", ". Give it room: a full edge takes no puts.", tasks);

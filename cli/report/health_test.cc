@@ -70,8 +70,18 @@ TEST(HealthTest, NamesAnEdgeWhoseCertificateEnds) {
   NodeAnswers answers = Cluster(3);
   v1::EdgeStatus& edge = *answers.fleet->add_edges();
   edge.set_connected(true);
+  edge.mutable_report();
   edge.set_certificate_expires_at_ms(1000);
   EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("slipctl cert renew --publish")));
+}
+
+TEST(HealthTest, NamesAnEdgeThatSendsNoReportWithTheWayToUpgrade) {
+  NodeAnswers answers = Cluster(3);
+  v1::EdgeStatus& edge = *answers.fleet->add_edges();
+  edge.set_name("shop");
+  edge.set_connected(true);
+  EXPECT_THAT(Examine(answers).tasks,
+              ElementsAre(testing::ContainsRegex("the edge shop.* upgrade it to 0.6.0 first")));
 }
 
 TEST(HealthTest, NamesAnEdgeWhoseOwnNodesCertificateEnds) {

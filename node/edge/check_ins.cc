@@ -134,7 +134,8 @@ void CheckIns::Take(const absl::StatusOr<v1::CheckInResponse>& response) {
   // The mirrors meet the cause of any other failure too, and report it.
   refusal_ = absl::IsInvalidArgument(response.status()) ? response.status() : absl::OkStatus();
   if (response.ok() && !response->knows_reports())
-    refusal_ = absl::UnimplementedError(absl::StrCat("the hub is too old: ", base::kHowToUpgrade));
+    refusal_ = absl::UnimplementedError(
+        absl::StrCat("the hub is too old to confirm what is copied: ", base::kHowToUpgrade));
   if (!response.ok()) return;
   for (const v1::MirrorOrder& order : response->orders()) parts_.obey(order);
   if (options_.certificate == nullptr) return;

@@ -1,6 +1,7 @@
 #include "node/peer/peer_service.h"
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <utility>
 #include <variant>
@@ -17,6 +18,7 @@
 #include "node/rpc/caller_metadata.h"
 #include "node/rpc/unary_call.h"
 #include "node/service/serial_call.h"
+#include "node/wire/wire_checksum.h"
 #include "slipstream/v1/peer.grpc.pb.h"
 
 namespace slipstream::node {
@@ -42,8 +44,9 @@ class PeerService final : public PushMethods {
   using Context = grpc::CallbackServerContext;
   using Reactor = grpc::ServerUnaryReactor;
 
-  PeerService(const Serving* serving, BackChannels* back_channels, PushLanes* lanes)
-      : serving_(*serving), back_channels_(*back_channels) {
+  PeerService(const Serving* serving, BackChannels* back_channels, PushLanes* lanes,
+              std::function<void(const absl::Status&)> on_refused)
+      : serving_(*serving), back_channels_(*back_channels), on_refused_(std::move(on_refused)) {
     lanes->set_request([this](IncomingPushes& pushes, auto* queue, void* tag) {
       RequestPushStream(pushes.context(), pushes.stream(), queue, queue, tag);
     });
@@ -89,7 +92,9 @@ class PeerService final : public PushMethods {
                          [this, kind, context, request, response](UnaryCall* call) {
                            const absl::Status status =
                                Answer(kind, *context, *request, response, call);
-                           if (!status.ok()) call->FinishWith(status);
+                           if (status.ok()) return;
+                           if (on_refused_ && status == OldPeerError()) on_refused_(status);
+                           call->FinishWith(status);
                          });
   }
 
@@ -125,13 +130,15 @@ class PeerService final : public PushMethods {
 
   const Serving& serving_;
   BackChannels& back_channels_;
+  const std::function<void(const absl::Status&)> on_refused_;
 };
 
 }  // namespace
 
-std::unique_ptr<grpc::Service> MakePeerService(const Serving* serving, BackChannels* back_channels,
-                                               PushLanes* lanes) {
-  return std::make_unique<PeerService>(serving, back_channels, lanes);
+std::unique_ptr<grpc::Service> MakePeerService(
+    const Serving* serving, BackChannels* back_channels, PushLanes* lanes,
+    std::function<void(const absl::Status&)> on_refused) {
+  return std::make_unique<PeerService>(serving, back_channels, lanes, std::move(on_refused));
 }
 
 }  // namespace slipstream::node

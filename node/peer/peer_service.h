@@ -3,8 +3,10 @@
 #ifndef SLIPSTREAM_NODE_PEER_PEER_SERVICE_H_
 #define SLIPSTREAM_NODE_PEER_PEER_SERVICE_H_
 
+#include <functional>
 #include <memory>
 
+#include "absl/status/status.h"
 #include "node/rpc/serving.h"
 
 namespace grpc {
@@ -16,9 +18,11 @@ namespace slipstream::node {
 class BackChannels;
 class PushLanes;
 
-// All must outlive the service.
+// The first three must outlive the service. `on_refused`, which may be empty, hears of each call of
+// a node that is too old: nothing else tells of one that is no member.
 std::unique_ptr<grpc::Service> MakePeerService(const Serving* serving, BackChannels* back_channels,
-                                               PushLanes* lanes);
+                                               PushLanes* lanes,
+                                               std::function<void(const absl::Status&)> on_refused);
 
 }  // namespace slipstream::node
 

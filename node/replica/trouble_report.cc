@@ -2,9 +2,11 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "gossip/clock_check.h"
 #include "gossip/condition.h"
+#include "gossip/contact.h"
 #include "node/replica/epoch_report.h"
 #include "node/replica/own_conditions.h"
 
@@ -42,6 +44,12 @@ void ReportTroubles(const ProtocolState& state, const Pusher& pusher, absl::Time
         absl::StrCat("a clock was ahead, so ", count,
                      " values were dropped before their time, and no member has them; their keys "
                      "count as expired"));
+  }
+  // No list of members shows an address of --join, which may run too old a version.
+  for (const gossip::Member& each : state.members().all()) {
+    if (IsSeated(each.role) || !absl::IsInvalidArgument(each.error)) continue;
+    view.epoch.problems.push_back(
+        absl::StrCat("nothing is exchanged with ", each.endpoint, ": ", each.error.message()));
   }
   for (MemberState& each : view.members) {
     const gossip::Member* const member = state.members().At(each.endpoint);

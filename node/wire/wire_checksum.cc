@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/coding.h"
 #include "base/crc32c.h"
+#include "base/error_reason.h"
 #include "base/old_programs.h"
 #include "node/service/field_error.h"
 
@@ -40,10 +41,11 @@ absl::StatusOr<absl::string_view> WithoutChecksum(absl::string_view bytes) {
 
 // Both nodes show these words. They are one clause, as slipctl shows only the last of an error.
 absl::Status OldPeerError() {
-  return InvalidField("message",
-                      absl::StrCat("unless a message was damaged on its way, one of the two nodes "
-                                   "runs a version before 0.6.0; ",
-                                   base::kHowToUpgrade));
+  return base::WithReason(
+      absl::InvalidArgumentError(absl::StrCat(
+          "unless a message was damaged, one of the two nodes runs a version before 0.6.0; ",
+          base::kHowToUpgrade)),
+      base::kReasonMessageInvalid);
 }
 
 }  // namespace slipstream::node

@@ -140,6 +140,18 @@ TEST_F(EpochsTest, ANewcomerConfirmsItsWritesBesideAMemberThatHasWrittenAhead) {
   EXPECT_OK(PutAt(added, "k", Level::kQuorum));
 }
 
+TEST_F(EpochsTest, ANodeThatCannotReadWhomItAsksToJoinSaysWhy) {
+  cluster_.interceptor = [](size_t from, size_t,
+                            const PeerRequest&) -> absl::optional<absl::StatusOr<PeerResponse>> {
+    if (from < 3) return absl::nullopt;
+    return absl::InvalidArgumentError("too old");
+  };
+  const size_t added = StartNew([](ReplicaOptions& options) { options.join = {"node1"}; });
+  Rest();
+  EXPECT_THAT(cluster_.at(added).view()->epoch.problems,
+              testing::Contains("nothing is exchanged with node1: too old"));
+}
+
 TEST_F(EpochsTest, ANodeJoinsByItselfWhileAMemberIsDead) {
   cluster_.Kill(2);
   const size_t added = StartNew([](ReplicaOptions& options) { options.join = {"node1"}; });

@@ -172,7 +172,7 @@ class ClientTest(harness.TestCase):
     with self.assertRaises(grpc.RpcError) as refused:
       call(request, timeout=SECONDS_MAX)
     self.assertEqual(refused.exception.code(), code, refused.exception)
-    self.assertNotIn("damaged on its way", refused.exception.details())
+    self.assertNotIn("was damaged", refused.exception.details())
 
   def test_keys_and_messages_that_are_too_long(self):
     for length, code in ((4097, grpc.StatusCode.INVALID_ARGUMENT),
