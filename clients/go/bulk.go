@@ -19,16 +19,16 @@ const (
 )
 
 // GetMany reads any number of keys, and returns their items in the same order, with nil for a key
-// that is absent. It takes [WithLevel].
+// that is absent. It takes [WithLevel] and [WithAllowBehind].
 func (c *Client) GetMany(ctx context.Context, keys []string, opts ...Option) ([]*Item, error) {
-	o, err := c.defaults.with(opts, levelOption)
+	o, err := c.defaults.with(opts, levelOption|behindOption)
 	if err != nil {
 		return nil, err
 	}
 	items := make([]*Item, 0, len(keys))
 	// A node answers for fewer keys than it was asked for if their values fill a message.
 	for len(items) < len(keys) {
-		request := &pb.MultiGetRequest{Level: o.level, Token: c.Token()}
+		request := &pb.MultiGetRequest{Level: o.level, Token: c.Token(), AllowBehind: o.allowBehind}
 		for i := len(items); i < len(keys) && len(request.Keys) < keyCountMax; i++ {
 			request.Keys = append(request.Keys, []byte(keys[i]))
 		}
@@ -148,22 +148,30 @@ func (c *Client) pipe(ctx context.Context, conn *connection, groups []*pb.Pipeli
 	return nil
 }
 
-// DeletePrefix deletes the keys with a prefix that one node has, and returns how many deletes the
-// nodes have confirmed. The call is not atomic: after an error, some keys may be deleted.
-// It takes [WithLevel].
+// DeletePrefix deletes the keys with a prefix, and returns how many deletes the nodes have
+// confirmed. The call is not atomic: after an error, some keys may be deleted. If every node may
+// lack keys, it returns [ErrOutcomeUnknown], unless it allows that.
+// It takes [WithLevel], [WithAllowBehind] and [WithOnIncomplete].
 func (c *Client) DeletePrefix(ctx context.Context, prefix string, opts ...Option) (int64, error) {
-	o, err := c.defaults.with(opts, levelOption)
+	o, err := c.defaults.with(opts, levelOption|behindOption|incompleteOption)
 	if err != nil {
 		return 0, err
 	}
 	request := &pb.DeleteRangeRequest{
 		Range: &pb.KeyRange{Prefix: []byte(prefix)}, Level: o.level, Token: c.Token(),
+		AllowBehind: o.allowBehind,
 	}
 	var count atomic.Int64
-	attempt := func(ctx context.Context, conn *connection) (struct{}, *Error) {
-		return struct{}{}, c.deleteRange(ctx, conn, request, &count)
+	attempt := func(ctx context.Context, conn *connection) (*Incomplete, *Error) {
+		incomplete, err := c.deleteRange(ctx, conn, request, &count)
+		if incomplete == nil || o.allowBehind {
+			return incomplete, err
+		}
+		const reason = "OUTCOME_UNKNOWN"
+		return nil, errorAt(conn.endpoint, codes.DeadlineExceeded, reason, incomplete.Message)
 	}
-	_, err = invoke(ctx, c, repeatable, attempt)
+	incomplete, err := invoke(ctx, c, repeatable, attempt)
+	(&teller{call: "delete of a prefix", tell: o.onIncomplete}).note(incomplete)
 	return count.Load(), orNil(err)
 }
 
@@ -171,24 +179,26 @@ func (c *Client) DeletePrefix(ctx context.Context, prefix string, opts ...Option
 // may find the same keys, so of them the greatest number counts.
 func (c *Client) deleteRange(
 	ctx context.Context, conn *connection, request *pb.DeleteRangeRequest, count *atomic.Int64,
-) *Error {
+) (*Incomplete, *Error) {
 	earlierCount := count.Load()
 	stream, err := conn.kv.DeleteRange(ctx, request)
 	if err != nil {
-		return errorOfRPC(conn.endpoint, err, nil)
+		return nil, errorOfRPC(conn.endpoint, err, nil)
 	}
+	var incomplete *Incomplete
 	for {
 		response, err := stream.Recv()
 		if err == io.EOF {
-			return nil
+			return incomplete, nil
 		}
 		if err != nil {
-			return errorOfRPC(conn.endpoint, err, stream.Trailer())
+			return nil, errorOfRPC(conn.endpoint, err, stream.Trailer())
 		}
 		sum := earlierCount + int64(response.DeletedCount)
 		for seen := count.Load(); seen < sum; seen = count.Load() {
 			count.CompareAndSwap(seen, sum)
 		}
 		c.token.advance(request.Token, response.Token)
+		incomplete = incompleteOf(response.Incomplete, conn.endpoint)
 	}
 }

@@ -33,6 +33,8 @@ type Config struct {
 	// NoSessionToken is for programs that would rather read an old value than wait for a node to
 	// have their own writes.
 	NoSessionToken bool
+	// AllowBehind is as [WithAllowBehind], for all calls that take that option.
+	AllowBehind bool
 }
 
 // A Client calls the nodes of one cluster. It is safe for concurrent use, so a program needs one.
@@ -66,7 +68,7 @@ func New(config Config) (*Client, error) {
 	}
 	token := &sessionToken{isOff: config.NoSessionToken}
 	return &Client{
-		defaults: options{level: level, ttl: Forever},
+		defaults: options{level: level, ttl: Forever, allowBehind: config.AllowBehind},
 		timeout:  config.Timeout,
 		token:    token,
 		pool:     pool,
@@ -93,6 +95,14 @@ func (c *Client) SetToken(token string) { c.token.set(token) }
 
 // serialDefaults is for calls that would be atomic on one node only at a lower level.
 func serialDefaults() options { return options{level: pb.Level_LEVEL_SERIAL, ttl: Forever} }
+
+// updateDefaults is the same for such calls of the program. A lock never accepts a node that is
+// behind.
+func (c *Client) updateDefaults() options {
+	o := serialDefaults()
+	o.allowBehind = c.defaults.allowBehind
+	return o
+}
 
 // invoke makes attempts until one succeeds, by the deadline of ctx or else the client's timeout.
 // The context of an attempt ends when it returns.

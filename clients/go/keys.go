@@ -8,13 +8,15 @@ import (
 )
 
 // Get reads a key. It returns [ErrNotFound] if the key is absent, deleted or expired.
-// It takes [WithLevel].
+// It takes [WithLevel] and [WithAllowBehind].
 func (c *Client) Get(ctx context.Context, key string, opts ...Option) (Item, error) {
-	o, err := c.defaults.with(opts, levelOption)
+	o, err := c.defaults.with(opts, levelOption|behindOption)
 	if err != nil {
 		return Item{}, err
 	}
-	request := &pb.GetRequest{Key: []byte(key), Level: o.level, Token: c.Token()}
+	request := &pb.GetRequest{
+		Key: []byte(key), Level: o.level, Token: c.Token(), AllowBehind: o.allowBehind,
+	}
 	response, err := unary(ctx, c, read, pb.KvServiceClient.Get, request)
 	if err != nil {
 		return Item{}, err
@@ -50,7 +52,7 @@ func (c *Client) Delete(ctx context.Context, key string, opts ...Option) (Versio
 }
 
 // Touch gives a key a new time to live, which may be [Forever]. It returns [ErrNotFound] if the key
-// is absent. It takes [WithLevel].
+// is absent. It takes [WithLevel] and [WithAllowBehind].
 //
 // The node writes the value again. Below the level [Serial], that may undo a write which another
 // node has just taken.
@@ -58,12 +60,13 @@ func (c *Client) Touch(ctx context.Context, key string, ttl time.Duration, opts 
 	if err := checkTTL(ttl); err != nil {
 		return err
 	}
-	o, err := c.defaults.with(opts, levelOption)
+	o, err := c.defaults.with(opts, levelOption|behindOption)
 	if err != nil {
 		return err
 	}
 	request := &pb.TouchRequest{
 		Key: []byte(key), Ttl: ttlMessage(ttl), Level: o.level, Token: c.Token(),
+		AllowBehind: o.allowBehind,
 	}
 	_, err = unary(ctx, c, writeAt(o.level), pb.KvServiceClient.Touch, request)
 	return orNil(err)
@@ -71,17 +74,18 @@ func (c *Client) Touch(ctx context.Context, key string, ttl time.Duration, opts 
 
 // Increment adds to a value that is a decimal number, and returns the sum. An absent key counts as
 // 0. The call is never sent twice, and its level is [Serial] whatever the client's is.
-// It takes [WithLevel], [WithMustExist], and [WithTTL] for a key that it creates.
+// It takes [WithLevel], [WithAllowBehind], [WithMustExist], and [WithTTL] for a key that it
+// creates.
 func (c *Client) Increment(
 	ctx context.Context, key string, by int64, opts ...Option,
 ) (int64, error) {
-	o, err := serialDefaults().with(opts, levelOption|ttlOption|incrementOption)
+	o, err := c.updateDefaults().with(opts, levelOption|ttlOption|incrementOption|behindOption)
 	if err != nil {
 		return 0, err
 	}
 	request := &pb.IncrementRequest{
 		Key: []byte(key), By: &by, Ttl: ttlMessage(o.ttl), MustExist: o.mustExist,
-		Level: o.level, Token: c.Token(),
+		Level: o.level, Token: c.Token(), AllowBehind: o.allowBehind,
 	}
 	response, err := unary(ctx, c, once, pb.KvServiceClient.Increment, request)
 	return response.GetValue(), orNil(err)

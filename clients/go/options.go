@@ -22,6 +22,8 @@ const (
 	incrementOption
 	scanOption
 	watchOption
+	behindOption
+	incompleteOption
 )
 
 // options holds what the options of one call have set.
@@ -37,6 +39,9 @@ type options struct {
 	progress   bool
 	token      string
 	known      []string
+
+	allowBehind  bool
+	onIncomplete func(Incomplete)
 }
 
 // with returns o as the given options change it. They must be of the kinds that the call takes.
@@ -60,6 +65,19 @@ func WithLevel(level Level) Option {
 		}
 		return err
 	}}
+}
+
+// WithAllowBehind says whether a call accepts the copy of a node that may lack writes, in place of
+// [Config.AllowBehind]. If it does not, it goes to another node or fails.
+func WithAllowBehind(allow bool) Option {
+	return setting(behindOption, "WithAllowBehind", func(o *options) { o.allowBehind = allow })
+}
+
+// WithOnIncomplete has tell called when the node of a Scan, a DeletePrefix or a watch may lack
+// keys. Without it, the standard logger gets a line. A watch calls tell on its own goroutine, which
+// delivers no event meanwhile, so tell must not call [Watcher.Close].
+func WithOnIncomplete(tell func(Incomplete)) Option {
+	return setting(incompleteOption, "WithOnIncomplete", func(o *options) { o.onIncomplete = tell })
 }
 
 // WithTTL lets what a call stores expire after ttl, which must be above 0.

@@ -17,23 +17,34 @@ type Scanner struct {
 	isLast  bool
 	item    Item
 	err     *Error
+	teller  teller
+}
+
+// A scanPage is the answer of one node.
+type scanPage struct {
+	*pb.ListResponse
+	incomplete *Incomplete
 }
 
 // Scan lists the live keys with a prefix in byte order. It reads one node's copy, whatever the
-// client's level, and adds nothing to the session token. It takes [WithRange], [WithReverse] and
-// [WithKeysOnly].
+// client's level, and adds nothing to the session token. It fails rather than leave a key out,
+// unless it allows that. It takes [WithRange], [WithReverse], [WithKeysOnly], [WithAllowBehind] and
+// [WithOnIncomplete].
 func (c *Client) Scan(ctx context.Context, prefix string, opts ...Option) *Scanner {
-	o, err := options{}.with(opts, scanOption)
+	o, err := c.defaults.with(opts, scanOption|behindOption|incompleteOption)
 	request := &pb.ListRequest{
 		Range:   &pb.KeyRange{Prefix: []byte(prefix), From: []byte(o.start), To: []byte(o.end)},
 		Reverse: o.reverse,
 		Limit:   keyCountMax,
 		Detail:  pb.ListDetail_LIST_DETAIL_VALUES,
+
+		AllowBehind: o.allowBehind,
 	}
 	if o.keysOnly {
 		request.Detail = pb.ListDetail_LIST_DETAIL_VERSIONS
 	}
-	return &Scanner{ctx: ctx, client: c, request: request, err: err}
+	teller := teller{call: "scan", tell: o.onIncomplete}
+	return &Scanner{ctx: ctx, client: c, request: request, err: err, teller: teller}
 }
 
 // Next moves to the next item. It returns false at the end, and after an error: see [Scanner.Err].
@@ -45,8 +56,9 @@ func (s *Scanner) Next() bool {
 		// The page's own token is not taken. It names all that the node has, and while a member is
 		// away that may be writes for which no node can vouch: the next page would be refused.
 		s.request.Token = s.client.Token()
-		var response *pb.ListResponse
+		var response scanPage
 		response, s.err = invoke(s.ctx, s.client, read, s.readPage)
+		s.teller.note(response.incomplete)
 		s.page, s.request.PageToken = response.GetItems(), response.GetNextPageToken()
 		s.isLast = len(s.request.PageToken) == 0
 	}
@@ -61,14 +73,18 @@ func (s *Scanner) Item() Item { return s.item }
 func (s *Scanner) Err() error { return orNil(s.err) }
 
 // readPage makes a call for each page, so that no timeout runs while the program handles an item.
-func (s *Scanner) readPage(ctx context.Context, conn *connection) (*pb.ListResponse, *Error) {
+func (s *Scanner) readPage(ctx context.Context, conn *connection) (scanPage, *Error) {
 	stream, err := conn.kv.List(ctx, s.request)
 	if err != nil {
-		return nil, errorOfRPC(conn.endpoint, err, nil)
+		return scanPage{}, errorOfRPC(conn.endpoint, err, nil)
 	}
 	response, err := stream.Recv()
 	if err != nil && err != io.EOF {
-		return nil, errorOfRPC(conn.endpoint, err, stream.Trailer())
+		return scanPage{}, errorOfRPC(conn.endpoint, err, stream.Trailer())
 	}
-	return response, nil
+	incomplete := incompleteOf(response.GetIncomplete(), conn.endpoint)
+	if incomplete != nil && !s.request.AllowBehind {
+		return scanPage{}, incomplete.refusal()
+	}
+	return scanPage{response, incomplete}, nil
 }

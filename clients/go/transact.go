@@ -55,11 +55,11 @@ func (op Op) message(ttl time.Duration) *pb.Operation {
 
 // CompareAndSet stores a value under the key of the condition if that holds, and else returns
 // [ErrConflict]. The call is never sent twice, and its level is [Serial] whatever the client's is.
-// It takes [WithLevel] and [WithTTL].
+// It takes [WithLevel], [WithAllowBehind] and [WithTTL].
 func (c *Client) CompareAndSet(
 	ctx context.Context, condition Condition, value []byte, opts ...Option,
 ) (Version, error) {
-	o, err := serialDefaults().with(opts, levelOption|ttlOption)
+	o, err := c.updateDefaults().with(opts, levelOption|ttlOption|behindOption)
 	if err != nil {
 		return Version{}, err
 	}
@@ -67,11 +67,12 @@ func (c *Client) CompareAndSet(
 	return version, orNil(err)
 }
 
-// CompareAndDelete is like [Client.CompareAndSet], but deletes the key. It takes [WithLevel].
+// CompareAndDelete is like [Client.CompareAndSet], but deletes the key. It takes [WithLevel] and
+// [WithAllowBehind].
 func (c *Client) CompareAndDelete(
 	ctx context.Context, condition Condition, opts ...Option,
 ) (Version, error) {
-	o, err := serialDefaults().with(opts, levelOption)
+	o, err := c.updateDefaults().with(opts, levelOption|behindOption)
 	if err != nil {
 		return Version{}, err
 	}
@@ -80,13 +81,14 @@ func (c *Client) CompareAndDelete(
 }
 
 // Transact makes all writes if all conditions hold, and returns their versions in order. Else it
-// makes none, and returns [ErrConflict]. It takes [WithLevel], and [WithTTL] for all its puts.
+// makes none, and returns [ErrConflict]. It takes [WithLevel], [WithAllowBehind], and [WithTTL] for
+// all its puts.
 //
 // Below the level [Serial], which is for one key at a time, it is atomic on one node only.
 func (c *Client) Transact(
 	ctx context.Context, conditions []Condition, ops []Op, opts ...Option,
 ) ([]Version, error) {
-	o, err := c.defaults.with(opts, levelOption|ttlOption)
+	o, err := c.defaults.with(opts, levelOption|ttlOption|behindOption)
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +116,7 @@ func (c *Client) swap(
 func (c *Client) transact(
 	ctx context.Context, effect effect, conditions []Condition, ops []Op, o options,
 ) ([]Version, *Error) {
-	request := &pb.TransactRequest{Level: o.level, Token: c.Token()}
+	request := &pb.TransactRequest{Level: o.level, Token: c.Token(), AllowBehind: o.allowBehind}
 	for _, condition := range conditions {
 		if condition.message == nil {
 			return nil, argumentError("a Condition comes from IfAbsent, IfValue or IfVersion")

@@ -11,6 +11,9 @@ import (
 // It goes on at another node when its node fails, for as long as that takes. An event may then come
 // again, or be older than an earlier one. A program that is slow to take events holds up nobody,
 // and still gets the last state of each key.
+//
+// While its node may lack keys, it makes up no delete, gives no [EventCurrent] unless it allows
+// that, and looks for a node that lacks none.
 type Watcher struct {
 	events chan Event
 	cancel context.CancelFunc
@@ -25,7 +28,8 @@ type Watcher struct {
 
 // Watch follows one key until ctx is done or the watcher is closed. It returns when the watch has
 // begun, so it misses no later write; that may take the client's timeout.
-// It takes [WithPresent], [WithExpiry], [WithProgress], [WithToken] and [WithKnown].
+// It takes [WithPresent], [WithExpiry], [WithProgress], [WithToken], [WithKnown],
+// [WithAllowBehind] and [WithOnIncomplete].
 func (c *Client) Watch(ctx context.Context, key string, opts ...Option) (*Watcher, error) {
 	return c.watch(ctx, &pb.WatchRequest{Keys: &pb.WatchRequest_Key{Key: []byte(key)}}, opts)
 }
@@ -39,17 +43,19 @@ func (c *Client) WatchPrefix(ctx context.Context, prefix string, opts ...Option)
 func (c *Client) watch(
 	ctx context.Context, request *pb.WatchRequest, opts []Option,
 ) (*Watcher, error) {
-	o, err := options{}.with(opts, watchOption)
+	o, err := c.defaults.with(opts, watchOption|behindOption|incompleteOption)
 	if err != nil {
 		return nil, err
 	}
 	request.Present, request.Expiry, request.Token = o.present, o.expiry, o.token
+	request.AllowBehind = o.allowBehind
 	ctx, cancel := context.WithCancel(ctx)
 	w := &Watcher{
 		events: make(chan Event), cancel: cancel, ended: make(chan struct{}),
 		token: make(chan string, 1), tokenOffer: make(chan string),
 	}
 	f := &follower{client: c, watcher: w, request: request, maker: newEventMaker(o)}
+	f.teller = teller{call: "watch", tell: o.onIncomplete}
 	if o.present {
 		f.deletesToken = o.token
 	}

@@ -37,6 +37,7 @@ func (e Event) Deleted() bool { return e.Kind == EventDelete || e.Kind == EventE
 // An eventMaker turns the responses of one watch into events, across all its calls.
 type eventMaker struct {
 	wantsProgress bool
+	allowsBehind  bool
 	isCatchingUp  bool
 	// shown has the live keys that the program has. It is nil if they are not known.
 	shown map[string]bool
@@ -45,7 +46,7 @@ type eventMaker struct {
 }
 
 func newEventMaker(o options) *eventMaker {
-	maker := &eventMaker{wantsProgress: o.progress, isCatchingUp: true}
+	maker := &eventMaker{wantsProgress: o.progress, allowsBehind: o.allowBehind, isCatchingUp: true}
 	if o.present || o.known != nil {
 		maker.shown = map[string]bool{}
 	}
@@ -64,7 +65,12 @@ func (m *eventMaker) beginAnew() {
 	}
 }
 
-// eventsOf returns the events of a response. If that is the first to say current, those of
+// isWhole reports whether a key that has not come by this response is gone.
+func isWhole(response *pb.WatchResponse) bool {
+	return response.Current && response.Incomplete == nil
+}
+
+// eventsOf returns the events of a response. If that is the first whole one, those of
 // deletedKeys that have not come are gone too.
 func (m *eventMaker) eventsOf(response *pb.WatchResponse, deletedKeys []string) []Event {
 	var events []Event
@@ -83,8 +89,7 @@ func (m *eventMaker) eventsOf(response *pb.WatchResponse, deletedKeys []string) 
 		}
 		events = append(events, m.show(event))
 	}
-	if response.Current && m.isCatchingUp {
-		m.isCatchingUp = false
+	if isWhole(response) {
 		for _, key := range deletedKeys {
 			if !m.shown[key] {
 				m.doubted[key] = true
@@ -93,6 +98,9 @@ func (m *eventMaker) eventsOf(response *pb.WatchResponse, deletedKeys []string) 
 		for _, key := range sortedKeys(m.doubted) {
 			events = append(events, m.show(Event{EventDelete, Item{Key: key}}))
 		}
+	}
+	if m.isCatchingUp && (isWhole(response) || response.Current && m.allowsBehind) {
+		m.isCatchingUp = false
 		if m.wantsProgress {
 			events = append(events, Event{Kind: EventCurrent})
 		}

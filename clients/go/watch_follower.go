@@ -11,9 +11,12 @@ import (
 )
 
 const (
-	// surveyInterval is how often a watch at a node that is cut off looks for a better one.
+	// surveyInterval is how often a watch at a node that is cut off or incomplete looks for a
+	// better one.
 	surveyInterval = 5 * time.Second
 	surveyTimeout  = 2 * time.Second
+	// patience is how long a watch that has caught up bears with an incomplete node.
+	patience = time.Second
 )
 
 // A follower takes one watch from node to node, by the rules of docs/watch.md. It belongs to the
@@ -28,6 +31,9 @@ type follower struct {
 	deletesToken string
 	maker        *eventMaker
 	pauses       backoff
+	teller       teller
+	// incompleteSince is zero while the node lacks nothing.
+	incompleteSince time.Time
 }
 
 // follow delivers events until ctx is done, or until an error that no node would mend.
@@ -125,19 +131,23 @@ func (f *follower) read(ctx context.Context, stream *watchStream, first *pb.Watc
 	// The channel is full while the next survey has to wait.
 	surveying := make(chan struct{}, 1)
 	for response := first; ; {
-		if response.CutOff && len(surveying) == 0 {
+		f.teller.note(incompleteOf(response.Incomplete, stream.conn.endpoint))
+		if f.findsUnfit(response) && len(surveying) == 0 {
 			surveying <- struct{}{}
-			request := &pb.WatchRequest{Keys: f.request.Keys}
+			// A node tells of damaged keys only a watch that reads them.
+			request := &pb.WatchRequest{
+				Keys: f.request.Keys, Present: response.Incomplete != nil, KeysOnly: true,
+			}
 			// The other nodes may be silent, and this one still takes writes, so events go on.
-			go func(reachableCount uint32) {
-				survey(f.client.pool, stream, request, reachableCount)
+			go func(rank uint32) {
+				survey(f.client.pool, stream, request, rank)
 				sleep(stream.ctx, f.client.pool, surveyInterval)
 				<-surveying
-			}(response.ReachableCount)
+			}(rankOf(response))
 		}
 		var deletedKeys []string
 		var err *Error
-		if response.Current && f.deletesToken != "" {
+		if isWhole(response) && f.deletesToken != "" {
 			if deletedKeys, err = f.deletedKeys(stream); err != nil {
 				return err
 			}
@@ -150,6 +160,19 @@ func (f *follower) read(ctx context.Context, stream *watchStream, first *pb.Watc
 			return err
 		}
 	}
+}
+
+// findsUnfit reports whether the watch should look for a better node than the one that has said
+// this.
+func (f *follower) findsUnfit(response *pb.WatchResponse) bool {
+	if response.Incomplete == nil {
+		f.incompleteSince = time.Time{}
+		return response.CutOff
+	}
+	if f.incompleteSince.IsZero() {
+		f.incompleteSince = time.Now()
+	}
+	return response.CutOff || f.maker.isCatchingUp || time.Since(f.incompleteSince) >= patience
 }
 
 // deletedKeys asks the watch's node, in a side call, which keys were deleted since the program's
@@ -165,6 +188,9 @@ func (f *follower) deletedKeys(beside *watchStream) (keys []string, _ *Error) {
 		defer side.close()
 	}
 	for ; err == nil; response, err = side.next(silenceMax) {
+		if response.Incomplete != nil {
+			return nil, incompleteOf(response.Incomplete, side.conn.endpoint).refusal()
+		}
 		for _, event := range response.Events {
 			if event.Deleted {
 				keys = append(keys, string(event.Key))
@@ -193,7 +219,7 @@ func (f *follower) take(
 		next = "" // A later watch would not know of the deletes that this one still owes.
 	}
 	// The token of an unfinished start-over makes a later watch start over too, so it may go first.
-	if len(events) == 0 || response.StartsOver && !response.Current {
+	if len(events) == 0 || response.StartsOver && !isWhole(response) {
 		f.watcher.keep(next)
 	}
 	for i, event := range events {
@@ -208,8 +234,21 @@ func (f *follower) take(
 	return true
 }
 
-// survey ends a call if another node reaches more voters than its own, and names the destination.
-func survey(pool *pool, from *watchStream, request *pb.WatchRequest, reachableCount uint32) {
+// rankOf is higher for a node that reaches more voters, up to a majority, and then for one that
+// lacks nothing. It is 0 without a response.
+func rankOf(response *pb.WatchResponse) uint32 {
+	reach := response.GetReachableCount()
+	if majority := response.GetMemberCount()/2 + 1; reach > majority {
+		reach = majority
+	}
+	if response == nil || response.Incomplete != nil {
+		return 2 * reach
+	}
+	return 2*reach + 1
+}
+
+// survey ends a call if another node has a higher rank than its own, and names the destination.
+func survey(pool *pool, from *watchStream, request *pb.WatchRequest, rank uint32) {
 	// The watch's own endpoint is asked too, as its name may lead to other nodes.
 	pool.renew(from.conn)
 	for index := range pool.endpoints {
@@ -226,7 +265,7 @@ func survey(pool *pool, from *watchStream, request *pb.WatchRequest, reachableCo
 		if from.ctx.Err() != nil {
 			return
 		}
-		if first.GetReachableCount() > reachableCount {
+		if rankOf(first) > rank {
 			from.destination <- index
 			from.cancel()
 			return

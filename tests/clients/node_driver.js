@@ -9,6 +9,9 @@ const DURATIONS = ["timeout", "ttl", "wait"];
 let db;
 const watches = new Map();
 const locks = new Map();
+const incomplete = [];
+const onIncomplete = ({ keysMissing, ...rest }) =>
+  incomplete.push({ keys_missing: keysMissing, ...rest });
 
 /** Returns the fields of a request under the names, and in the units, of the library. */
 function optionsOf(fields) {
@@ -54,7 +57,8 @@ const OPERATIONS = {
   put: ({ key, value, ...options }) => db.put(key, value, options),
   delete: ({ key, ...options }) => db.delete(key, options),
   put_many: ({ pairs, ...options }) => db.putMany(pairs, options),
-  delete_prefix: ({ prefix, ...options }) => db.deletePrefix(prefix, options),
+  delete_prefix: ({ prefix, ...options }) => db.deletePrefix(prefix, { ...options, onIncomplete }),
+  incomplete: () => incomplete,
   transact({ expect, write, ...options }) {
     const pairs = Object.entries(expect).map(([key, given]) => [key, expectation(given)]);
     return db.transact(pairs, write, options);
@@ -65,12 +69,12 @@ const OPERATIONS = {
   touch: ({ key, ttlMs = null, ...options }) => db.touch(key, ttlMs, options),
   async scan(options) {
     const items = [];
-    for await (const item of db.scan(options)) items.push(item);
+    for await (const item of db.scan({ ...options, onIncomplete })) items.push(item);
     return items;
   },
 
   watch({ name, ...options }) {
-    watches.set(name, db.watch(options));
+    watches.set(name, db.watch({ ...options, onIncomplete }));
     return watches.get(name).ready;
   },
   watch_next: async ({ name }) => (await watches.get(name)[Symbol.asyncIterator]().next()).value,

@@ -15,6 +15,7 @@ class Operations:
     self.db = None
     self._watches = {}
     self._locks = {}
+    self._incomplete = []
 
   def __getattr__(self, op):
     return getattr(self.db, op)
@@ -38,11 +39,17 @@ class Operations:
   async def incr(self, by="1", **fields):
     return str(await self.db.incr(by=int(by), **fields))
 
+  async def incomplete(self):
+    return self._incomplete
+
+  async def delete_prefix(self, **fields):
+    return await self.db.delete_prefix(**fields, on_incomplete=self._incomplete.append)
+
   async def scan(self, **fields):
-    return [item async for item in self.db.scan(**fields)]
+    return [item async for item in self.db.scan(**fields, on_incomplete=self._incomplete.append)]
 
   async def watch(self, name, **fields):
-    self._watches[name] = await self.db.watch(**fields)
+    self._watches[name] = await self.db.watch(**fields, on_incomplete=self._incomplete.append)
 
   async def watch_next(self, name):
     return await anext(self._watches[name], None)

@@ -12,7 +12,7 @@ def shown(result):
   """Returns what the library has returned, in the form of the protocol."""
   if isinstance(result, Version):
     return f"{result.hlc}:{result.actor}"
-  if isinstance(result, (slipstream_kv.Item, slipstream_kv.Event)):
+  if isinstance(result, (slipstream_kv.Item, slipstream_kv.Event, slipstream_kv.Incomplete)):
     return {name: shown(field) for name, field in result._asdict().items()}
   if isinstance(result, list):
     return [shown(each) for each in result]
@@ -35,6 +35,7 @@ class Operations:
     self.db = None
     self._watches = {}
     self._locks = {}
+    self._incomplete = []
 
   def __getattr__(self, op):
     return getattr(self.db, op)
@@ -57,11 +58,17 @@ class Operations:
   def incr(self, by="1", **fields):
     return str(self.db.incr(by=int(by), **fields))
 
+  def incomplete(self):
+    return self._incomplete
+
+  def delete_prefix(self, **fields):
+    return self.db.delete_prefix(**fields, on_incomplete=self._incomplete.append)
+
   def scan(self, **fields):
-    return list(self.db.scan(**fields))
+    return list(self.db.scan(**fields, on_incomplete=self._incomplete.append))
 
   def watch(self, name, **fields):
-    self._watches[name] = self.db.watch(**fields)
+    self._watches[name] = self.db.watch(**fields, on_incomplete=self._incomplete.append)
 
   def watch_next(self, name):
     return next(self._watches[name], None)

@@ -3,7 +3,8 @@
 A driver reads one request a line, {"id": 1, "op": "get", "key": "a"}, and runs them concurrently.
 It answers {"id": 1, "result": ...} or {"id": 1, "error": {"class", "reason", "code", "message"}}.
 Keys and values are text, times are seconds, 64-bit numbers are decimal text, and a version is
-"HLC:ACTOR". python_driver.py has the operations.
+"HLC:ACTOR". python_driver.py has the operations. "incomplete" returns all that scans, watches and
+deletes of prefixes have told of.
 
 A scenario needs --library, such as --library=python.
 With --daemon=PATH, the nodes run that program in place of this tree's.

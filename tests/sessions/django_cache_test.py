@@ -11,10 +11,11 @@ from concurrent.futures import ThreadPoolExecutor
 from django.conf import settings
 from django.core.cache.backends.base import CacheKeyWarning
 
+from tests import harness
 from tests.harness import nodes
 from tests.sessions import web
 
-from slipstream_kv import Error
+from slipstream_kv import Error, OutcomeUnknown
 from slipstream_kv.django import Cache
 
 SECONDS_MAX = nodes.SECONDS_MAX
@@ -162,6 +163,14 @@ class CacheTest(nodes.NetworkTestCase):
     self.assertEqual(self.cache.get_many(["k", SESSION, SESSION + "alive"]), {})
     self.assertFalse(self.cache.touch(SESSION))
     self.node.get(b"other")
+
+  def test_clear_goes_past_a_node_that_may_lack_keys_or_fails(self):
+    blank = self.start_node(f"--peers=127.0.0.1:{harness.free_ports(1)[0]}", name="blank")
+    self.cache.set_many({"k": 1, SESSION: {}})
+    with self.assertRaises(OutcomeUnknown):
+      Cache([blank.endpoint], {"OPTIONS": {"timeout": 3}}).clear()
+    Cache([blank.endpoint, self.node.endpoint], {"OPTIONS": {"timeout": SECONDS_MAX}}).clear()
+    self.assertEqual(self.cache.get_many(["k", SESSION]), {})
 
   def test_a_wrong_option_is_refused_at_once_and_named(self):
     for options in ({"tls": "app"}, {"level": "serial"}, {"atomic_level": "two"},

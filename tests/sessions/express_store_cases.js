@@ -7,12 +7,12 @@ const { Client } = require("slipstream-kv");
 const { SlipstreamStore } = require("slipstream-kv/express");
 
 const HOUR_MS = 3_600_000;
-const { ENDPOINT } = process.env;
+const { BLANK_ENDPOINT, ENDPOINT } = process.env;
 const timeoutMs = 30_000;
 
 /** Returns a function that calls a method of a new store, and gives a promise. */
-function open(options) {
-  const store = new SlipstreamStore(ENDPOINT, { timeoutMs, ...options });
+function open(options, endpoints = ENDPOINT) {
+  const store = new SlipstreamStore(endpoints, { timeoutMs, ...options });
   const ask = (method, ...parameters) => promisify(store[method]).call(store, ...parameters);
   return Object.assign(ask, { store });
 }
@@ -20,6 +20,16 @@ function open(options) {
 function ending(inMs) {
   return { cookie: { expires: new Date(Date.now() + inMs) } };
 }
+
+test("clear goes past a node that may lack sessions, or fails", async () => {
+  const prefix = "behind/";
+  const ask = open({ prefix });
+  await ask("set", "in", { cookie: {} });
+  const atBlank = open({ prefix, timeoutMs: 3000 }, BLANK_ENDPOINT);
+  await assert.rejects(atBlank("clear"), { reason: "NODE_STALE" });
+  await open({ prefix }, [BLANK_ENDPOINT, ENDPOINT])("clear");
+  assert.equal(await ask("get", "in"), null);
+});
 
 // The store's other keys begin with the last two as well.
 for (const prefix of ["store/", "d", "k"]) {

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs express_store_cases.js against one node."""
+"""Runs express_store_cases.js against one node, and one with a new disk."""
 
 import os
 
@@ -11,9 +11,10 @@ from tests.sessions import web
 class StoreTest(nodes.NetworkTestCase):
 
   def test_cases(self):
+    blank = self.start_node(f"--peers=127.0.0.1:{harness.free_ports(1)[0]}", name="blank")
     done = harness.run([web.NODE, os.path.join(web.HERE, "express_store_cases.js")],
                        seconds=8 * nodes.SECONDS_MAX, ENDPOINT=self.start_node().endpoint,
-                       **web.node_variables())
+                       BLANK_ENDPOINT=blank.endpoint, **web.node_variables())
     self.assertEqual(done.code, 0, done.text + done.error)
 
 

@@ -1,23 +1,31 @@
 // The calls of the library: docs/clients.md.
 
+import { status } from "@grpc/grpc-js";
 import { type Pairs, windowsOf } from "./bulk";
 import { type Attempt, Call, type Kind } from "./call";
 import { type Connection, Failure, type Limit, UNIX_SOCKET } from "./connection";
 import { hasReason, instead } from "./errors";
 import { Failover } from "./failover";
 import { ListDetail } from "./generated/slipstream/v1/ListDetail";
+import { failureOf, incompleteOf, Teller } from "./incomplete";
 import { Lock, type LockOptions } from "./lock";
 import { checkOptions, type Names, warn } from "./options";
 import { checkDuration } from "./time";
 import { TlsDirectory } from "./tls";
 import { mergeTokens } from "./token";
 import type {
+  BehindOptions,
   ByKey,
   Bytes,
   CallOptions,
+  DeletePrefixOptions,
   Expected,
+  Incomplete,
+  IncompleteOptions,
   Item,
   Level,
+  ReadOptions,
+  UpdateOptions,
   Version,
   WriteOptions,
 } from "./types";
@@ -37,16 +45,18 @@ export interface ClientOptions {
   timeoutMs?: number;
   /** Whether the client reads its own writes at any node. By default it does. */
   sessionToken?: boolean;
+  /** Whether calls accept the copy of a node that may lack writes. A lock never does. */
+  allowBehind?: boolean;
 }
 
-export interface IncrOptions extends WriteOptions {
+export interface IncrOptions extends UpdateOptions {
   /** May be negative. By default 1. */
   by?: number | bigint;
   /** Rejects with KEY_NOT_FOUND in place of creating the key. */
   mustExist?: boolean;
 }
 
-export interface ScanOptions {
+export interface ScanOptions extends IncompleteOptions {
   prefix?: Bytes;
   /** Only this key and greater ones. */
   start?: Bytes;
@@ -62,9 +72,12 @@ export interface ScanOptions {
 }
 
 const CALL_OPTIONS: Names<CallOptions> = { level: true, timeoutMs: true };
-const CLIENT_OPTIONS: Names<ClientOptions> = { ...CALL_OPTIONS, tlsDir: true, sessionToken: true };
+const READ_OPTIONS: Names<ReadOptions> = { ...CALL_OPTIONS, allowBehind: true };
+const CLIENT_OPTIONS: Names<ClientOptions> = { ...READ_OPTIONS, tlsDir: true, sessionToken: true };
 const WRITE_OPTIONS: Names<WriteOptions> = { ...CALL_OPTIONS, ttlMs: true };
-const INCR_OPTIONS: Names<IncrOptions> = { ...WRITE_OPTIONS, by: true, mustExist: true };
+const UPDATE_OPTIONS: Names<UpdateOptions> = { ...WRITE_OPTIONS, allowBehind: true };
+const DELETE_PREFIX_OPTIONS: Names<DeletePrefixOptions> = { ...READ_OPTIONS, onIncomplete: true };
+const INCR_OPTIONS: Names<IncrOptions> = { ...UPDATE_OPTIONS, by: true, mustExist: true };
 const LOCK_OPTIONS: Names<LockOptions> = { ttlMs: true, waitMs: true, signal: true };
 const SCAN_OPTIONS: Names<ScanOptions> = {
   prefix: true,
@@ -72,6 +85,8 @@ const SCAN_OPTIONS: Names<ScanOptions> = {
   end: true,
   reverse: true,
   keysOnly: true,
+  allowBehind: true,
+  onIncomplete: true,
   timeoutMs: true,
   signal: true,
 };
@@ -83,6 +98,8 @@ const WATCH_OPTIONS: Names<WatchOptions> = {
   progress: true,
   token: true,
   known: true,
+  allowBehind: true,
+  onIncomplete: true,
   timeoutMs: true,
   signal: true,
 };
@@ -103,6 +120,7 @@ export class Client {
   token = "";
   readonly #failover: Failover;
   readonly #level: Level | undefined;
+  readonly #allowsBehind: boolean;
   readonly #timeoutMs: number;
   readonly #usesToken: boolean;
 
@@ -127,6 +145,7 @@ export class Client {
     }
     wire.toLevel(level);
     this.#level = level;
+    this.#allowsBehind = checkAllowBehind(options.allowBehind ?? false);
     this.#timeoutMs = checkDuration("timeoutMs", timeoutMs);
     this.#usesToken = sessionToken;
     const tls = tlsDir === undefined ? undefined : new TlsDirectory(tlsDir);
@@ -139,9 +158,9 @@ export class Client {
   }
 
   /** Returns null if the key is absent, deleted or expired. */
-  async get(key: Bytes, options: CallOptions = {}, ...surplus: never[]): Promise<Item | null> {
-    checkOptions("get", options, CALL_OPTIONS, surplus);
-    const request = { key: wire.toBytes(key), level: this.#levelOf(options) };
+  async get(key: Bytes, options: ReadOptions = {}, ...surplus: never[]): Promise<Item | null> {
+    checkOptions("get", options, READ_OPTIONS, surplus);
+    const request = { key: wire.toBytes(key), ...this.#termsOf(options) };
     try {
       return wire.itemOf(request.key, await this.#unary("Get", request, "read", options));
     } catch (error) {
@@ -152,17 +171,17 @@ export class Client {
   /** Returns what `get` would for each of any number of keys, in their order. */
   async getMany(
     keys: readonly Bytes[],
-    options: CallOptions = {},
+    options: ReadOptions = {},
     ...surplus: never[]
   ): Promise<(Item | null)[]> {
-    checkOptions("getMany", options, CALL_OPTIONS, surplus);
+    checkOptions("getMany", options, READ_OPTIONS, surplus);
     const all = keys.map(wire.toBytes);
-    const level = this.#levelOf(options);
+    const terms = this.#termsOf(options);
     const items: (Item | null)[] = [];
     // An answer has at least one item, and ends early when the values fill it.
     while (items.length < all.length) {
       const asked = all.slice(items.length, items.length + KEYS_PER_CALL_MAX);
-      const response = await this.#unary("MultiGet", { keys: asked, level }, "read", options);
+      const response = await this.#unary("MultiGet", { keys: asked, ...terms }, "read", options);
       for (const [index, item] of response.items.entries()) {
         items.push(item.found ? wire.itemOf(asked[index] as Buffer, item) : null);
       }
@@ -199,13 +218,13 @@ export class Client {
   async touch(
     key: Bytes,
     ttlMs: number | null,
-    options: CallOptions = {},
+    options: ReadOptions = {},
     ...surplus: never[]
   ): Promise<boolean> {
-    checkOptions("touch", options, CALL_OPTIONS, surplus);
+    checkOptions("touch", options, READ_OPTIONS, surplus);
     if (ttlMs === undefined) throw new TypeError("ttlMs is a number, or null for ever");
     const ttl = wire.toTtl(ttlMs);
-    const request = { key: wire.toBytes(key), ttl, level: this.#levelOf(options) };
+    const request = { key: wire.toBytes(key), ttl, ...this.#termsOf(options) };
     const call = this.#unary("Touch", request, this.#writeKind(options), options);
     return call.then(() => true, instead("KEY_NOT_FOUND", false));
   }
@@ -237,24 +256,34 @@ export class Client {
     return count;
   }
 
-  /** Deletes the keys that begin with a prefix, and returns how many. An error may leave some. */
+  /**
+   * Deletes the keys that begin with a prefix, and returns how many. An error may leave some. If
+   * every node may lack keys, the outcome is unknown, unless `allowBehind`.
+   */
   async deletePrefix(
     prefix: Bytes,
-    options: CallOptions = {},
+    options: DeletePrefixOptions = {},
     ...surplus: never[]
   ): Promise<number> {
-    checkOptions("deletePrefix", options, CALL_OPTIONS, surplus);
-    const request = { range: { prefix: wire.toBytes(prefix) }, level: this.#levelOf(options) };
+    checkOptions("deletePrefix", options, DELETE_PREFIX_OPTIONS, surplus);
+    const request = { range: { prefix: wire.toBytes(prefix) }, ...this.#termsOf(options) };
     let count = 0;
-    await this.#call("repeatable", options, async (connection, limit, token, keep) => {
+    const send: TokenAttempt<Incomplete | undefined> = async (connection, limit, token, keep) => {
+      const { endpoint } = connection;
       const before = count;
       const requests = [{ ...request, token }];
+      let incomplete: Incomplete | undefined;
       for await (const response of connection.responses("DeleteRange", requests, limit)) {
         keep(response.token);
         // Attempts that run at the same time may find the same keys.
         count = Math.max(count, before + Number(response.deletedCount));
+        incomplete = incompleteOf(response, endpoint);
       }
-    });
+      if (!incomplete || request.allowBehind) return incomplete;
+      throw new Failure(endpoint, status.DEADLINE_EXCEEDED, "OUTCOME_UNKNOWN", incomplete.message);
+    };
+    const teller = new Teller("delete of a prefix", options);
+    teller.note(await this.#call("repeatable", options, send));
     return count;
   }
 
@@ -265,10 +294,10 @@ export class Client {
   async transact(
     expect: ByKey<Expected>,
     write: ByKey<Bytes | null>,
-    options: WriteOptions = {},
+    options: UpdateOptions = {},
     ...surplus: never[]
   ): Promise<Version[]> {
-    checkOptions("transact", options, WRITE_OPTIONS, surplus);
+    checkOptions("transact", options, UPDATE_OPTIONS, surplus);
     const request = this.#transaction(expect, write, options);
     let kind: Kind = request.preconditions.length > 0 ? "once" : this.#writeKind(options);
     if (request.operations.length === 0) kind = "read";
@@ -283,10 +312,10 @@ export class Client {
     key: Bytes,
     expected: Expected,
     value: Bytes | null,
-    options: WriteOptions = {},
+    options: UpdateOptions = {},
     ...surplus: never[]
   ): Promise<Version | null> {
-    checkOptions("compareAndSet", options, WRITE_OPTIONS, surplus);
+    checkOptions("compareAndSet", options, UPDATE_OPTIONS, surplus);
     return this.#swap("once", key, expected, value, options);
   }
 
@@ -302,13 +331,14 @@ export class Client {
       ttl: wire.toTtl(options.ttlMs),
       level: wire.toLevel(options.level ?? "serial"),
       mustExist: options.mustExist,
+      allowBehind: this.#allowBehindOf(options),
     };
     return BigInt((await this.#unary("Increment", request, "once", options)).value);
   }
 
   /**
    * Yields the live keys in byte order. It reads the copy of one node, whatever the level, and adds
-   * nothing to the session token.
+   * nothing to the session token. It fails rather than leave a key out, unless `allowBehind`.
    */
   async *scan(options: ScanOptions = {}, ...surplus: never[]): AsyncGenerator<Item, void> {
     checkOptions("scan", options, SCAN_OPTIONS, surplus);
@@ -318,17 +348,22 @@ export class Client {
       reverse,
       limit: KEYS_PER_CALL_MAX,
       detail: keysOnly ? ListDetail.LIST_DETAIL_VERSIONS : ListDetail.LIST_DETAIL_VALUES,
+      allowBehind: this.#allowBehindOf(options),
     };
+    const teller = new Teller("scan", options);
     // A call for each page: no deadline runs while the program handles the items.
     const readPage = async (connection: Connection, limit: Limit, token: string) => {
       // A page's own token is not kept. It names all that the node has, and while a member is
       // away that may be writes for which no node can vouch: the next page would be refused.
       for await (const first of connection.responses("List", [{ ...request, token }], limit)) {
-        return first;
+        const incomplete = incompleteOf(first, connection.endpoint);
+        if (incomplete && !request.allowBehind) throw failureOf(incomplete);
+        return { ...first, incomplete };
       }
     };
     do {
       const page = await this.#call("read", options, readPage, signal);
+      teller.note(page?.incomplete);
       for (const item of page?.items ?? []) {
         signal?.throwIfAborted();
         yield wire.itemOf(item.key, item);
@@ -340,7 +375,8 @@ export class Client {
   /** Begins to watch at once. If its node fails, the watch goes on at another. */
   watch(options: WatchOptions = {}, ...surplus: never[]): Watch {
     checkOptions("watch", options, WATCH_OPTIONS, surplus);
-    return new Watch(this.#failover, this.#timeoutOf(options), options);
+    const allowBehind = this.#allowBehindOf(options) ?? false;
+    return new Watch(this.#failover, this.#timeoutOf(options), allowBehind, options);
   }
 
   /** Waits for the lock whose key is `name`, and holds it until it is released or lost. */
@@ -351,7 +387,8 @@ export class Client {
       {
         name: JSON.stringify(key.toString()),
         closed: this.#failover.closed,
-        swap: (kind, expected, value, terms) => this.#swap(kind, key, expected, value, terms),
+        swap: (kind, expected, value, terms) =>
+          this.#swap(kind, key, expected, value, { ...terms, allowBehind: false }),
       },
       options,
     );
@@ -378,7 +415,7 @@ export class Client {
     return result;
   }
 
-  #swap(kind: Kind, key: Bytes, expected: Expected, value: Bytes | null, options: WriteOptions) {
+  #swap(kind: Kind, key: Bytes, expected: Expected, value: Bytes | null, options: UpdateOptions) {
     const terms = { ...options, level: options.level ?? "serial" };
     const request = this.#transaction([[key, expected]], [[key, value]], terms);
     return this.#unary("Transact", request, kind, terms).then(
@@ -387,13 +424,13 @@ export class Client {
     );
   }
 
-  #transaction(expect: ByKey<Expected>, write: ByKey<Bytes | null>, options: WriteOptions) {
+  #transaction(expect: ByKey<Expected>, write: ByKey<Bytes | null>, options: UpdateOptions) {
     const ttl = wire.toTtl(options.ttlMs);
     const pairs = <T>(byKey: ByKey<T>) => Array.from(wire.pairsOf(byKey), wire.toPair);
     return {
       preconditions: pairs(expect).map((pair) => wire.toPrecondition(...pair)),
       operations: pairs(write).map((pair) => wire.toOperation(...pair, ttl)),
-      level: this.#levelOf(options),
+      ...this.#termsOf(options),
     };
   }
 
@@ -439,6 +476,16 @@ export class Client {
     return wire.toLevel(level ?? this.#level);
   }
 
+  /** Returns undefined for false, which then takes no room in a request. */
+  #allowBehindOf({ allowBehind }: BehindOptions): true | undefined {
+    return checkAllowBehind(allowBehind ?? this.#allowsBehind) || undefined;
+  }
+
+  /** Returns the fields that each request has which reads. */
+  #termsOf(options: ReadOptions) {
+    return { level: this.#levelOf(options), allowBehind: this.#allowBehindOf(options) };
+  }
+
   #timeoutOf({ timeoutMs }: CallOptions): number {
     return timeoutMs === undefined ? this.#timeoutMs : checkDuration("timeoutMs", timeoutMs);
   }
@@ -447,4 +494,10 @@ export class Client {
   #writeKind({ level }: CallOptions): Kind {
     return (level ?? this.#level) === "serial" ? "once" : "repeatable";
   }
+}
+
+/** The text "false" of a variable must not pass for true. */
+function checkAllowBehind(given: boolean): boolean {
+  if (typeof given !== "boolean") throw new TypeError(`allowBehind is true or false, not ${given}`);
+  return given;
 }

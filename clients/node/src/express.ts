@@ -101,7 +101,7 @@ export class SlipstreamStore extends Store {
     this.#answer(callback, async () => (await this.#sessions.list()).length);
   }
 
-  /** Logs out of every session that the node has. */
+  /** Logs out of every session. Fails if no node can list them all. */
   override clear(callback?: Callback<void>): void {
     this.#answer(callback, () => this.#sessions.logOutAll());
   }

@@ -190,7 +190,7 @@ export class Sessions {
     await this.#writeToMajority(logoutOf(this.#prefix + id), this.#markerTtlMs);
   }
 
-  /** Ends the sessions that one node knows of, without a wait for a majority. */
+  /** Ends all sessions, without a wait for a majority. Fails if no node can list them all. */
   async logOutAll(): Promise<void> {
     for (const id of await this.#ids()) {
       await this.#client.transact({}, logoutOf(this.#prefix + id), { ttlMs: this.#markerTtlMs });

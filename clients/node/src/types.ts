@@ -38,3 +38,30 @@ export interface WriteOptions extends CallOptions {
   /** How long the value is there. By default and with null, for ever. */
   ttlMs?: number | null;
 }
+
+export interface BehindOptions {
+  /** Accepts the copy of a node that may lack writes, in place of the client's `allowBehind`. */
+  allowBehind?: boolean;
+}
+
+export interface ReadOptions extends CallOptions, BehindOptions {}
+
+/** Of a write that depends on what the key holds. */
+export interface UpdateOptions extends WriteOptions, BehindOptions {}
+
+/** Why a node's answer may lack keys. */
+export interface Incomplete {
+  readonly cause: "held_back" | "catching_up" | "mirror" | "damage" | "unspecified";
+  /** The node knows of keys that it cannot give. Otherwise it may only lack recent writes. */
+  readonly keysMissing: boolean;
+  /** The cause, for people. */
+  readonly message: string;
+  readonly endpoint: string;
+}
+
+export interface IncompleteOptions extends BehindOptions {
+  /** Hears when the node may lack keys, in place of a warning of the process. */
+  onIncomplete?: (incomplete: Incomplete) => void;
+}
+
+export interface DeletePrefixOptions extends CallOptions, IncompleteOptions {}

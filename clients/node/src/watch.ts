@@ -6,18 +6,21 @@ import { type Connection, Failure, type Stream } from "./connection";
 import { hasReason, UnavailableError } from "./errors";
 import type { Failover } from "./failover";
 import { refusalOf } from "./failures";
+import { failureOf, incompleteOf, Teller } from "./incomplete";
 import { backoffMs, pause } from "./time";
-import type { Bytes } from "./types";
-import { EventMaker, type WatchEvent } from "./watch_events";
+import type { Bytes, IncompleteOptions } from "./types";
+import { EventMaker, isWhole, type WatchEvent } from "./watch_events";
 import { type Request, type Response, toBytes } from "./wire";
 
 /** A node sends something every 5 s, and waits about as long for the writes of a token. */
 const SILENCE_MS = 12_000;
-/** How often a watch at a node that is cut off looks for a better one. */
+/** How often a watch at a node that is cut off or incomplete looks for a better one. */
 const SURVEY_MS = 5000;
 const SURVEY_ANSWER_MS = 3000;
+/** A watch that has caught up bears with an incomplete node for so long. */
+const PATIENCE_MS = 1000;
 
-export interface WatchOptions {
+export interface WatchOptions extends IncompleteOptions {
   /** Only this key. */
   key?: Bytes;
   /** Only the keys that begin with this. */
@@ -55,7 +58,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
   readonly #signals: AbortSignal[];
   readonly #keys: Request<"Watch">;
   readonly #expiry: boolean;
+  readonly #allowBehind: boolean;
   readonly #maker: EventMaker;
+  readonly #teller: Teller;
   readonly #events: AsyncGenerator<WatchEvent, void>;
   readonly #streams = new Set<Stream<unknown>>();
   readonly #closing = new AbortController();
@@ -68,11 +73,12 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #mayStartOver = false;
   /** When to look for a better node next. */
   #surveyAt = 0;
+  #incompleteSince = Infinity;
   /** The better node that was found. */
   #destination: string | undefined;
 
   /** @internal Programs call Client.watch. */
-  constructor(failover: Failover, timeoutMs: number, options: WatchOptions) {
+  constructor(failover: Failover, timeoutMs: number, allowBehind: boolean, options: WatchOptions) {
     const { key, prefix, present = false, expiry = false, progress = false, token = "" } = options;
     if (key !== undefined && prefix !== undefined) throw new TypeError("key or prefix, not both");
     this.#keys =
@@ -80,8 +86,10 @@ export class Watch implements AsyncIterable<WatchEvent> {
     this.#failover = failover;
     this.#timeoutMs = timeoutMs;
     this.#expiry = expiry;
+    this.#allowBehind = allowBehind;
+    this.#teller = new Teller("watch", options);
     const known = options.known ?? (present ? [] : undefined);
-    this.#maker = new EventMaker({ known, progress });
+    this.#maker = new EventMaker({ known, progress, allowBehind });
     this.#token = token;
     this.#callToken = token;
     this.#wantsPresent = present;
@@ -143,13 +151,21 @@ export class Watch implements AsyncIterable<WatchEvent> {
     if (this.#wantsPresent) this.#maker.beginAnew();
     let response: Response<"Watch"> | undefined = opened.first;
     for (; response && !this.#isClosed; response = await opened.stream.next(SILENCE_MS)) {
-      if (response.cutOff && performance.now() >= this.#surveyAt) {
+      this.#teller.note(incompleteOf(response, opened.connection.endpoint));
+      if (this.#findsUnfit(response) && performance.now() >= this.#surveyAt) {
         // Beside the events: the other nodes may be silent, and this one still takes writes.
-        void this.#survey(opened, response.reachableCount);
+        void this.#survey(opened, response);
       }
-      const isDue = response.current && this.#deletesToken;
+      const isDue = isWhole(response) && this.#deletesToken;
       yield* this.#take(response, isDue ? await this.#deletedKeys(opened.connection) : []);
     }
+  }
+
+  /** Returns whether the watch should look for a better node than the one that has said this. */
+  #findsUnfit({ cutOff, incomplete }: Response<"Watch">): boolean {
+    const now = performance.now();
+    this.#incompleteSince = incomplete ? Math.min(this.#incompleteSince, now) : Infinity;
+    return cutOff || now >= this.#incompleteSince + (this.#maker.isCurrent ? PATIENCE_MS : 0);
   }
 
   /** Asks the watch's node, in a side call, which keys were deleted since the program's token. */
@@ -161,6 +177,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
       side = await this.#openAt(connection, terms, SILENCE_MS);
       let response: Response<"Watch"> | undefined = side.first;
       for (; response; response = await side.stream.next(SILENCE_MS)) {
+        const incomplete = incompleteOf(response, connection.endpoint);
+        if (incomplete) throw failureOf(incomplete);
         for (const { key, deleted } of response.events) if (deleted) keys.push(key);
         if (response.current) return keys;
       }
@@ -171,9 +189,9 @@ export class Watch implements AsyncIterable<WatchEvent> {
   }
 
   *#take(response: Response<"Watch">, deletedKeys: Buffer[]): Generator<WatchEvent, void> {
-    const { token, startsOver, current } = response;
+    const { token, startsOver } = response;
     const events = this.#maker.eventsOf(response, deletedKeys);
-    if (current) this.#deletesToken = "";
+    if (isWhole(response)) this.#deletesToken = "";
     if (token) {
       this.#callToken = token;
       this.#wantsPresent = false;
@@ -182,7 +200,7 @@ export class Watch implements AsyncIterable<WatchEvent> {
     // A later watch would not know of the deletes that this one still owes, unless it starts over.
     const mayPass = !this.#deletesToken && (startsOver || !this.#maker.owesDeletes);
     const next = token && mayPass ? token : this.#token;
-    if (events.length === 0 || (startsOver && !current)) this.#token = next;
+    if (events.length === 0 || (startsOver && !isWhole(response))) this.#token = next;
     for (const [index, event] of events.entries()) {
       if (this.#isClosed) return;
       if (index === events.length - 1) this.#token = next;
@@ -231,7 +249,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
 
   async #openAt(connection: Connection, terms: Request<"Watch">, limitMs: number): Promise<Opened> {
     const { endpoint } = connection;
-    const stream = connection.stream("Watch", [{ ...this.#keys, expiry: this.#expiry, ...terms }]);
+    const always = { ...this.#keys, expiry: this.#expiry, allowBehind: this.#allowBehind };
+    const stream = connection.stream("Watch", [{ ...always, ...terms }]);
     this.#streams.add(stream);
     try {
       const first = this.#isClosed ? undefined : await stream.next(limitMs);
@@ -251,15 +270,17 @@ export class Watch implements AsyncIterable<WatchEvent> {
     else throw refusalOf(error);
   }
 
-  /** Ends the call `from` if another node reaches more voters. */
-  async #survey(from: Opened, reachableCount: number): Promise<void> {
+  /** Ends the call `from` if another node has a higher rank than the one that has said `own`. */
+  async #survey(from: Opened, own: Response<"Watch">): Promise<void> {
     this.#surveyAt = Infinity;
+    // A node tells of damaged keys only a watch that reads them.
+    const terms = { present: !!own.incomplete, keysOnly: true };
     const findBetter = async (endpoint: string) => {
       const connection = this.#failover.hold(endpoint);
       try {
-        const { stream, first } = await this.#openAt(connection, {}, SURVEY_ANSWER_MS);
+        const { stream, first } = await this.#openAt(connection, terms, SURVEY_ANSWER_MS);
         this.#cancel(stream);
-        if (first.reachableCount > reachableCount) return endpoint;
+        if (rankOf(first) > rankOf(own)) return endpoint;
         this.#failover.renew(connection);
       } finally {
         connection.release();
@@ -278,6 +299,11 @@ export class Watch implements AsyncIterable<WatchEvent> {
   #cancel(stream: Stream<unknown>): void {
     if (this.#streams.delete(stream)) stream.cancel();
   }
+}
+
+/** A node is better if it reaches more voters, up to a majority, and then if it lacks nothing. */
+function rankOf({ reachableCount, memberCount, incomplete }: Response<"Watch">): number {
+  return 2 * Math.min(reachableCount, Math.floor(memberCount / 2) + 1) + (incomplete ? 0 : 1);
 }
 
 /**

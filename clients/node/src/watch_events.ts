@@ -7,7 +7,8 @@ import { itemOf, type Response, toBytes } from "./wire";
  * - "put", "delete", "expire": the new state of the key.
  * - "reset": forget all keys; each live one follows. Only a watch without `present` and `known`
  *   gives it.
- * - "current": all that the node had has come. Only a watch with `progress` gives it.
+ * - "current": all that the node had has come. Only a watch with `progress` gives it, and at a
+ *   node that may lack keys only one with `allowBehind`.
  */
 export type WatchEventKind = "put" | "delete" | "expire" | "reset" | "current";
 
@@ -19,7 +20,19 @@ export interface WatchEvent extends Item {
 
 const EMPTY = Buffer.alloc(0);
 
+/** Only then is a key that has not come gone. */
+export function isWhole({ current, incomplete }: Response<"Watch">): boolean {
+  return current && !incomplete;
+}
+
+interface Terms {
+  known: Iterable<Bytes> | undefined;
+  progress: boolean;
+  allowBehind: boolean;
+}
+
 export class EventMaker {
+  readonly #allowsBehind: boolean;
   readonly #tellsProgress: boolean;
   /** The live keys that the program has, as Latin-1; undefined if they are not known. */
   readonly #shown: Set<string> | undefined;
@@ -27,10 +40,15 @@ export class EventMaker {
   #missing = new Set<string>();
   #isCurrent = false;
 
-  constructor({ known, progress }: { known: Iterable<Bytes> | undefined; progress: boolean }) {
+  constructor({ known, progress, allowBehind }: Terms) {
     if (typeof known === "string") throw new TypeError("known is a list of keys");
     this.#shown = known && new Set(Array.from(known, (key) => toBytes(key).toString("latin1")));
     this.#tellsProgress = progress;
+    this.#allowsBehind = allowBehind;
+  }
+
+  get isCurrent(): boolean {
+    return this.#isCurrent;
   }
 
   /** Whether the program has keys that may turn out to be gone. */
@@ -38,13 +56,13 @@ export class EventMaker {
     return this.#missing.size > 0;
   }
 
-  /** All live keys follow. One that has not come by the next `current` is gone. */
+  /** All live keys follow. One that has not come by the next whole response is gone. */
   beginAnew(): void {
     this.#missing = new Set(this.#shown);
     this.#isCurrent = false;
   }
 
-  /** With the first `current`, those of `deletedKeys` that have not come are gone too. */
+  /** With the first whole response, those of `deletedKeys` that have not come are gone too. */
   eventsOf(response: Response<"Watch">, deletedKeys: Buffer[]): WatchEvent[] {
     const events: WatchEvent[] = [];
     if (response.startsOver) {
@@ -60,8 +78,7 @@ export class EventMaker {
       if (deleted) this.#shown?.delete(name);
       else this.#shown?.add(name);
     }
-    if (response.current && !this.#isCurrent) {
-      this.#isCurrent = true;
+    if (isWhole(response)) {
       for (const key of deletedKeys) {
         const name = key.toString("latin1");
         if (!this.#shown?.has(name)) this.#missing.add(name);
@@ -71,6 +88,9 @@ export class EventMaker {
         events.push(ownEvent("delete", Buffer.from(name, "latin1")));
       }
       this.#missing.clear();
+    }
+    if (!this.#isCurrent && (this.#allowsBehind ? response.current : isWhole(response))) {
+      this.#isCurrent = true;
       if (this.#tellsProgress) events.push(ownEvent("current"));
     }
     return events;

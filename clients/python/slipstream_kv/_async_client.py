@@ -7,6 +7,7 @@ from typing import Any, Generic, TypeVar
 
 from ._asyncio import AsyncioRuntime
 from ._calls import Calls
+from ._incomplete import OnIncomplete
 from ._lock import Lease
 from ._values import Bytes, Event, Item, Level
 from ._watch import Watcher
@@ -123,15 +124,17 @@ class AsyncClient(Calls):
 
   def __init__(self, endpoints: str | Iterable[str], *,
                tls_dir: str | os.PathLike[str] | None = None, level: Level | None = None,
-               timeout: float = 10, session_token: bool = True) -> None:
-    super().__init__(AsyncioRuntime(), endpoints, tls_dir, level, timeout, session_token)
+               timeout: float = 10, session_token: bool = True, allow_behind: bool = False) -> None:
+    super().__init__(AsyncioRuntime(), endpoints, tls_dir, level, timeout, session_token,
+                     allow_behind)
 
   async def scan(self, prefix: Bytes = b"", *, start: Bytes = b"", end: Bytes = b"",
-                 reverse: bool = False, keys_only: bool = False,
+                 reverse: bool = False, keys_only: bool = False, allow_behind: bool | None = None,
+                 on_incomplete: OnIncomplete | None = None,
                  timeout: float | None = None) -> AsyncIterator[Item]:
     """Like Client.scan, for `async for`."""
     read_page = self._scan(prefix, start, end, reverse=reverse, keys_only=keys_only,
-                           timeout=timeout)
+                           allow_behind=allow_behind, on_incomplete=on_incomplete, timeout=timeout)
     has_more = True
     while has_more:
       items, has_more = await read_page()
@@ -140,13 +143,15 @@ class AsyncClient(Calls):
 
   def watch(self, key: Bytes | None = None, *, prefix: Bytes = b"", present: bool = False,
             expiry: bool = False, progress: bool = False, token: str = "",
-            known: Iterable[Bytes] | None = None,
+            known: Iterable[Bytes] | None = None, allow_behind: bool | None = None,
+            on_incomplete: OnIncomplete | None = None,
             timeout: float | None = None) -> Opening[AsyncWatch]:
     """Like Client.watch, for `async with` or `await`."""
 
     async def begin() -> AsyncWatch:
       return AsyncWatch(await self._watch(key, prefix, present=present, expiry=expiry,
                                           progress=progress, token=token, known=known,
+                                          allow_behind=allow_behind, on_incomplete=on_incomplete,
                                           timeout=timeout))
 
     return Opening(begin())

@@ -12,9 +12,10 @@ import grpc
 
 from . import _bulk, _errors
 from ._connections import Connection, Connections
-from ._errors import Conflict
+from ._errors import Conflict, Error
 from ._failover import Attempt, Effect, Failover
 from ._generated import kv_pb2
+from ._incomplete import Incomplete, OnIncomplete, Teller, incomplete_of, refusal_of
 from ._lock import Lease, Signal
 from ._route import Failback
 from ._runtime import Runtime
@@ -31,7 +32,7 @@ class Calls:
 
   def __init__(self, runtime: Runtime, endpoints: str | Iterable[str],
                tls_dir: str | os.PathLike[str] | None, level: Level | None, timeout: float,
-               session_token: bool) -> None:
+               session_token: bool, allow_behind: bool) -> None:
     given = endpoints.split(",") if isinstance(endpoints, str) else endpoints
     names = [endpoint.strip() for endpoint in given]
     if not names or not all(names):
@@ -46,6 +47,7 @@ class Calls:
       warnings.warn("session_token is True or False; assign a token to the attribute token",
                     stacklevel=3)
     self._level = to_level(level)
+    self._allow_behind = _checked(allow_behind)
     self._timeout = positive("timeout", timeout)
     self._token = SessionToken(is_kept=session_token)
     self._connections = Connections(runtime, names,
@@ -62,17 +64,20 @@ class Calls:
   def token(self, text: str) -> None:
     self._token.set(text)
 
-  async def get(self, key: Bytes, *, level: Level | None = None,
+  async def get(self, key: Bytes, *, level: Level | None = None, allow_behind: bool | None = None,
                 timeout: float | None = None) -> Item | None:
     """Returns None if the key is absent, deleted or expired."""
     request = kv_pb2.GetRequest()  # Keyword arguments would take twice as long.
     request.key = key = to_bytes(key)
     if level is not None or self._level:
       request.level = self._level_or(level)
+    if allow_behind is not None or self._allow_behind:
+      request.allow_behind = self._allow_behind_or(allow_behind)
     response = await self._unary("Get", request, Effect.READ, timeout, may_be_absent=True)
     return None if response is None else item_of(key, response)
 
   async def get_many(self, keys: Iterable[Bytes], *, level: Level | None = None,
+                     allow_behind: bool | None = None,
                      timeout: float | None = None) -> list[Item | None]:
     """Returns what get would for each key. The timeout is for each 1,000 keys or 3 MiB."""
     if isinstance(keys, (str, bytes)):
@@ -80,7 +85,8 @@ class Calls:
     wanted = [to_bytes(key) for key in keys]
     items: list[Item | None] = []
     while part := wanted[len(items):len(items) + _bulk.KEY_COUNT_MAX]:
-      request = kv_pb2.MultiGetRequest(keys=part, level=self._level_or(level))
+      request = kv_pb2.MultiGetRequest(keys=part, level=self._level_or(level),
+                                       allow_behind=self._allow_behind_or(allow_behind))
       response = await self._unary("MultiGet", request, Effect.READ, timeout)
       items += (item_of(key, item) if item.found else None
                 for key, item in zip(part, response.items))
@@ -120,43 +126,58 @@ class Calls:
     return version_of(response.version)
 
   async def delete_prefix(self, prefix: Bytes, *, level: Level | None = None,
+                          allow_behind: bool | None = None,
+                          on_incomplete: OnIncomplete | None = None,
                           timeout: float | None = None) -> int:
-    """Deletes the keys with a prefix that one node has. Returns how many its last attempt found.
+    """Deletes the keys with a prefix. Returns how many its last attempt found.
 
-    It is not atomic: after any error, some may be deleted.
+    It is not atomic: after any error, some may be deleted. If every node may lack keys, it raises
+    OutcomeUnknown, or with `allow_behind` tells `on_incomplete` as scan does.
     """
     request = kv_pb2.DeleteRangeRequest(range=kv_pb2.KeyRange(prefix=to_bytes(prefix)),
-                                        level=self._level_or(level))
+                                        level=self._level_or(level),
+                                        allow_behind=self._allow_behind_or(allow_behind))
 
-    async def delete(connection: Connection, seconds: float) -> list[kv_pb2.DeleteRangeResponse]:
-      return (await connection.channel.collect("DeleteRange", request, seconds))[-1:]
+    async def delete(connection: Connection, seconds: float) -> tuple[Any, Incomplete | None]:
+      responses = await connection.channel.collect("DeleteRange", request, seconds)
+      last = responses[-1] if responses else kv_pb2.DeleteRangeResponse()
+      incomplete = incomplete_of(last, connection.endpoint)
+      if incomplete and not request.allow_behind:
+        raise Error("OUTCOME_UNKNOWN", "DEADLINE_EXCEEDED", incomplete.message, connection.endpoint)
+      return last, incomplete
 
-    responses = await self._streamed(delete, [request], timeout)
-    return sum(response.deleted_count for response in responses)
+    sent = request.token = self._token.text
+    last, incomplete = await self._failover.call(delete, Effect.REPEATABLE,
+                                                 self._timeout_or(timeout))
+    self._token.advance(sent, last.token)
+    Teller("delete of a prefix", on_incomplete).note(incomplete)
+    return int(last.deleted_count)
 
   async def touch(self, key: Bytes, ttl: float | None, *, level: Level | None = None,
-                  timeout: float | None = None) -> bool:
+                  allow_behind: bool | None = None, timeout: float | None = None) -> bool:
     """Gives a key a new time to live; None is for ever. Returns false if the key is absent."""
     request = kv_pb2.TouchRequest(key=to_bytes(key), ttl=to_duration(ttl),
-                                  level=self._level_or(level))
+                                  level=self._level_or(level),
+                                  allow_behind=self._allow_behind_or(allow_behind))
     effect = _effect_at(request.level)
     return await self._unary("Touch", request, effect, timeout, may_be_absent=True) is not None
 
   async def incr(self, key: Bytes, by: int = 1, *, ttl: float | None = None,
                  must_exist: bool = False, level: Level = "serial",
-                 timeout: float | None = None) -> int:
+                 allow_behind: bool | None = None, timeout: float | None = None) -> int:
     """Adds to a decimal number and returns the sum. It is never sent twice.
 
     An absent key counts as 0 and gets `ttl`, or with `must_exist` raises KEY_NOT_FOUND.
     """
     request = kv_pb2.IncrementRequest(key=to_bytes(key), by=by, ttl=to_duration(ttl),
-                                      must_exist=must_exist, level=to_level(level or "serial"))
+                                      must_exist=must_exist, level=to_level(level or "serial"),
+                                      allow_behind=self._allow_behind_or(allow_behind))
     response = await self._unary("Increment", request, Effect.ONCE, timeout)
     return int(response.value)
 
   async def compare_and_set(self, key: Bytes, expected: Bytes | Version | None,
                             value: Bytes | None, *, ttl: float | None = None,
-                            level: Level = "serial",
+                            level: Level = "serial", allow_behind: bool | None = None,
                             timeout: float | None = None) -> Version | None:
     """Writes a key if it has the expected value or version; else returns None.
 
@@ -164,24 +185,28 @@ class Calls:
     """
     try:
       versions = await self.transact({key: expected}, {key: value}, ttl=ttl,
-                                     level=level or "serial", timeout=timeout)
+                                     level=level or "serial", allow_behind=allow_behind,
+                                     timeout=timeout)
     except Conflict:
       return None
     return versions[0]
 
   async def transact(self, expect: Mapping[Key, Bytes | Version | None],
                      write: Mapping[Key, Bytes | None], *, ttl: float | None = None,
-                     level: Level | None = None, timeout: float | None = None) -> list[Version]:
+                     level: Level | None = None, allow_behind: bool | None = None,
+                     timeout: float | None = None) -> list[Version]:
     """Makes all writes if all keys are as expected, as in compare_and_set; else raises Conflict.
 
     Below the level serial, which takes one key, it is atomic on one node only.
     """
     request = _transact_request(expect, write, ttl, self._level_or(level))
+    request.allow_behind = self._allow_behind_or(allow_behind)
     effect = Effect.READ if not write else Effect.ONCE if expect else _effect_at(request.level)
     response = await self._unary("Transact", request, effect, timeout)
     return list(map(version_of, response.versions))
 
   def _scan(self, prefix: Bytes, start: Bytes, end: Bytes, *, reverse: bool, keys_only: bool,
+            allow_behind: bool | None, on_incomplete: OnIncomplete | None,
             timeout: float | None) -> Callable[[], Coroutine[Any, Any, tuple[list[Item], bool]]]:
     """Returns what reads the next page, and tells whether another follows.
 
@@ -190,17 +215,24 @@ class Calls:
     keys = kv_pb2.KeyRange(prefix=to_bytes(prefix), to=to_bytes(end), **{"from": to_bytes(start)})
     detail = kv_pb2.LIST_DETAIL_VERSIONS if keys_only else kv_pb2.LIST_DETAIL_VALUES
     request = kv_pb2.ListRequest(range=keys, reverse=reverse, detail=detail,
-                                 limit=_bulk.KEY_COUNT_MAX)
+                                 limit=_bulk.KEY_COUNT_MAX,
+                                 allow_behind=self._allow_behind_or(allow_behind))
+    teller = Teller("scan", on_incomplete)
 
-    async def attempt(connection: Connection, seconds: float) -> Any:
+    async def attempt(connection: Connection, seconds: float) -> tuple[Any, Incomplete | None]:
       pages = await connection.channel.collect("List", request, seconds, count_max=1)
-      return pages[0] if pages else kv_pb2.ListResponse()
+      page = pages[0] if pages else kv_pb2.ListResponse()
+      incomplete = incomplete_of(page, connection.endpoint)
+      if incomplete and not request.allow_behind:
+        raise refusal_of(incomplete)
+      return page, incomplete
 
     async def read_page() -> tuple[list[Item], bool]:
       # The page's own token is not taken. It names all that the node has, and while a member is
       # away that may be writes for which no node can vouch: the next page would be refused.
       request.token = self._token.text
-      page = await self._failover.call(attempt, Effect.READ, self._timeout_or(timeout))
+      page, incomplete = await self._failover.call(attempt, Effect.READ, self._timeout_or(timeout))
+      teller.note(incomplete)
       request.page_token = page.next_page_token
       return [item_of(item.key, item) for item in page.items], bool(page.next_page_token)
 
@@ -208,10 +240,12 @@ class Calls:
 
   async def _watch(self, key: Bytes | None, prefix: Bytes, *, present: bool, expiry: bool,
                    progress: bool, token: str, known: Iterable[Bytes] | None,
+                   allow_behind: bool | None, on_incomplete: OnIncomplete | None,
                    timeout: float | None) -> Watcher:
     if isinstance(known, (str, bytes)):
       raise TypeError("known is a list of keys")
-    request = kv_pb2.WatchRequest(present=present, expiry=expiry, token=token)
+    request = kv_pb2.WatchRequest(present=present, expiry=expiry, token=token,
+                                  allow_behind=self._allow_behind_or(allow_behind))
     if key is None:
       request.range.prefix = to_bytes(prefix)
     elif prefix:
@@ -220,7 +254,7 @@ class Calls:
       request.key = to_bytes(key)
     watcher = Watcher(self._failover, request, progress=progress,
                       known=None if known is None else set(map(to_bytes, known)),
-                      timeout=self._timeout_or(timeout))
+                      teller=Teller("watch", on_incomplete), timeout=self._timeout_or(timeout))
     await watcher.begin()
     return watcher
 
@@ -241,6 +275,9 @@ class Calls:
 
   def _level_or(self, level: Level | None) -> kv_pb2.Level:
     return self._level if level is None else to_level(level)
+
+  def _allow_behind_or(self, allow_behind: bool | None) -> bool:
+    return self._allow_behind if allow_behind is None else _checked(allow_behind)
 
   def _timeout_or(self, timeout: float | None) -> float:
     return self._timeout if timeout is None else positive("timeout", timeout)
@@ -275,6 +312,13 @@ class Calls:
     for response in responses:
       self._token.advance(sent, response.token)
     return responses
+
+
+def _checked(allow_behind: bool) -> bool:
+  """The text "false" of a settings file must not pass for true."""
+  if not isinstance(allow_behind, bool):
+    raise TypeError(f"allow_behind is True or False, not {allow_behind!r}")
+  return allow_behind
 
 
 def _effect_at(level: kv_pb2.Level) -> Effect:

@@ -9,6 +9,7 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from ._blocking import BlockingRuntime
 from ._calls import Calls
+from ._incomplete import OnIncomplete
 from ._lock import Lease
 from ._threads import run
 from ._values import Bytes, Event, Item, Level
@@ -24,6 +25,9 @@ class Watch:
   It goes on at another node when its node fails, for as long as it takes. An event may then come
   again. If changes are lost, all live keys come anew. A watch with `present` or `known` then also
   gives a "delete" for each key that is gone. Any other first gives a "reset": forget all keys.
+
+  While its node may lack keys, it makes up no delete, gives no "current" without `allow_behind`,
+  and looks for a node that lacks none.
   """
 
   def __init__(self, watcher: Watcher) -> None:
@@ -110,7 +114,8 @@ class Client:
   """A client of one cluster. It connects at the first call. Thread-safe, and it outlasts a fork.
 
   Keys and values are bytes, or text that stands for its UTF-8. All times are seconds. A call's own
-  `level` and `timeout` replace those of the client. Calls raise Error and its subclasses.
+  `level`, `timeout` and `allow_behind` replace those of the client. Calls raise Error and its
+  subclasses.
 
   Args:
     endpoints: HOST:PORT or unix:PATH of the nodes, the preferred one first; a list, or joined by
@@ -119,12 +124,14 @@ class Client:
     level: None leaves it to the node. incr, compare_and_set and lock are serial all the same.
     timeout: How long a call may take, with all its attempts.
     session_token: Whether the client reads its own writes at every node.
+    allow_behind: Whether calls accept the copy of a node that may lack writes. A lock never does.
   """
 
   def __init__(self, endpoints: str | Iterable[str], *,
                tls_dir: str | os.PathLike[str] | None = None, level: Level | None = None,
-               timeout: float = 10, session_token: bool = True) -> None:
-    self._calls = Calls(BlockingRuntime(), endpoints, tls_dir, level, timeout, session_token)
+               timeout: float = 10, session_token: bool = True, allow_behind: bool = False) -> None:
+    self._calls = Calls(BlockingRuntime(), endpoints, tls_dir, level, timeout, session_token,
+                        allow_behind)
 
   @property
   def token(self) -> str:
@@ -147,14 +154,17 @@ class Client:
   transact = _blocking(Calls.transact)
 
   def scan(self, prefix: Bytes = b"", *, start: Bytes = b"", end: Bytes = b"",
-           reverse: bool = False, keys_only: bool = False,
+           reverse: bool = False, keys_only: bool = False, allow_behind: bool | None = None,
+           on_incomplete: OnIncomplete | None = None,
            timeout: float | None = None) -> Iterator[Item]:
     """Yields the live keys with a prefix, from `start` to before `end`, in byte order.
 
     It reads one node's copy, whatever the client's level, and adds nothing to the session token.
-    The timeout is for each page.
+    The timeout is for each page. It fails rather than leave a key out. With `allow_behind` it goes
+    on, and calls `on_incomplete` or else logs a warning.
     """
     read_page = self._calls._scan(prefix, start, end, reverse=reverse, keys_only=keys_only,
+                                  allow_behind=allow_behind, on_incomplete=on_incomplete,
                                   timeout=timeout)
     has_more = True
     while has_more:
@@ -163,7 +173,8 @@ class Client:
 
   def watch(self, key: Bytes | None = None, *, prefix: Bytes = b"", present: bool = False,
             expiry: bool = False, progress: bool = False, token: str = "",
-            known: Iterable[Bytes] | None = None, timeout: float | None = None) -> Watch:
+            known: Iterable[Bytes] | None = None, allow_behind: bool | None = None,
+            on_incomplete: OnIncomplete | None = None, timeout: float | None = None) -> Watch:
     """Follows a key, or all keys with a prefix. Returns when the watch has begun.
 
     Args:
@@ -172,9 +183,11 @@ class Client:
       progress: Give the event "current" when the watch has caught up.
       token: Go on where the watch with this Watch.token has stopped.
       known: The keys that the program has from an earlier watch, to be told which are gone.
+      on_incomplete: Hears when the node may lack keys, in place of a warning in the log.
     """
     return Watch(run(self._calls._watch(key, prefix, present=present, expiry=expiry,
                                         progress=progress, token=token, known=known,
+                                        allow_behind=allow_behind, on_incomplete=on_incomplete,
                                         timeout=timeout)))
 
   def lock(self, name: Bytes, *, ttl: float = 10, wait: float | None = None) -> Lock:

@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import math
 import time
 from collections.abc import Awaitable
 from typing import Any
@@ -13,13 +14,16 @@ from ._connections import Connection
 from ._errors import Error, Unavailable
 from ._failover import Effect, Failover
 from ._generated import kv_pb2
+from ._incomplete import Teller, incomplete_of, refusal_of
 from ._route import Route
 from ._runtime import ChannelClosed, Flag
 from ._turns import pauses
 from ._values import Event, item_of
 
 _SILENCE_SECONDS_MAX = 12  # A node sends a response at least every 5 s.
-_LOOK_AROUND_SECONDS = 5  # How often a watch at a node that is cut off looks for a better one.
+# How often a watch at a node that is cut off or incomplete looks for a better one.
+_LOOK_AROUND_SECONDS = 5
+_PATIENCE_SECONDS = 1  # A watch that has caught up bears with an incomplete node for so long.
 _LOOK_SECONDS_MAX = 2
 
 
@@ -54,7 +58,7 @@ class Watcher:
   """
 
   def __init__(self, of_client: Failover, request: kv_pb2.WatchRequest, *, progress: bool,
-               known: set[bytes] | None, timeout: float) -> None:
+               known: set[bytes] | None, teller: Teller, timeout: float) -> None:
     self.token = request.token
     self._next_token = request.token  # It holds once the events that have come are handed out.
     self._connections = of_client.connections
@@ -64,6 +68,8 @@ class Watcher:
     self._failover = Failover(self._connections, self._route, token=None)
     self._request = request
     self._progress = progress
+    self._teller = teller
+    self._incomplete_since = math.inf
     self._timeout = timeout
     self._closed = Flag()
     self._stream: _Stream | None = None
@@ -176,7 +182,10 @@ class Watcher:
     await self._connections.runtime.sleep(next(self._pauses), self._closed)
 
   async def _take(self, response: kv_pb2.WatchResponse) -> None:
-    deleted = await self._deleted_keys() if response.current and self._deletes_token else set()
+    assert self._stream is not None
+    incomplete = incomplete_of(response, self._stream.connection.endpoint)
+    is_whole = response.current and not incomplete  # Only then is a key that has not come gone.
+    deleted = await self._deleted_keys() if is_whole and self._deletes_token else set()
     if response.starts_over:
       self._is_catching_up = True
       if self._shown is None:
@@ -185,11 +194,12 @@ class Watcher:
         self._doubted = set(self._shown)
     for event in response.events:
       self._show(_event_of(event))
-    if response.current:
+    if is_whole:
       self._doubted |= deleted.difference(self._shown or ())
       self._deletes_token = ""
       for key in sorted(self._doubted):
         self._show(Event("delete", key))
+    if is_whole or (response.current and self._request.allow_behind):
       if self._progress and self._is_catching_up:
         self._events.append(Event("current"))
       self._is_catching_up = self._request.may_start_over = False
@@ -200,10 +210,15 @@ class Watcher:
       # A later watch would not know of the deletes that this one still owes, unless it starts over.
       if not self._deletes_token and (response.starts_over or not self._doubted):
         self._next_token = response.token
-      if not self._events or (response.starts_over and not response.current):
+      if not self._events or (response.starts_over and not is_whole):
         self.token = self._next_token
-    if response.cut_off and time.monotonic() >= self._looked_at + _LOOK_AROUND_SECONDS:
-      await self._look_around(response.reachable_count)
+    self._teller.note(incomplete)
+    now = time.monotonic()
+    self._incomplete_since = min(self._incomplete_since, now) if incomplete else math.inf
+    patience = 0 if self._is_catching_up else _PATIENCE_SECONDS
+    is_unfit = response.cut_off or now >= self._incomplete_since + patience
+    if is_unfit and now >= self._looked_at + _LOOK_AROUND_SECONDS:
+      await self._look_around(response)
 
   async def _deleted_keys(self) -> set[bytes]:
     """Asks the watch's node, in a side call, which keys were deleted since the program's token."""
@@ -217,6 +232,8 @@ class Watcher:
     try:
       while not self.is_closed():
         response = await stream.read(_SILENCE_SECONDS_MAX)
+        if incomplete := incomplete_of(response, stream.connection.endpoint):
+          raise refusal_of(incomplete)
         keys.update(event.key for event in response.events if event.deleted)
         if response.current:
           break
@@ -242,34 +259,41 @@ class Watcher:
     elif self._shown is not None:
       self._shown.add(event.key)
 
-  async def _look_around(self, reachable_count: int) -> None:
-    """Moves to a node that reaches more voters than this one, if there is any."""
+  async def _look_around(self, own: kv_pb2.WatchResponse) -> None:
+    """Moves to a node of a higher rank than the one that has said `own`, if there is any."""
     assert self._stream is not None
     # The endpoint of this node is asked too, as it may stand for several.
     self._connections.renew(self._stream.connection)
     for index in range(self._connections.count):
-      if await self._reachable_count_at(index) > reachable_count:
+      if await self._rank_at(index, own) > _rank_of(own):
         self._end_call()
         self._route.move_to(index)
         self._request.may_start_over = True
         break
     self._looked_at = time.monotonic()
 
-  async def _reachable_count_at(self, index: int) -> int:
+  async def _rank_at(self, index: int, own: kv_pb2.WatchResponse) -> int:
     """Returns 0 for a node that does not answer."""
     request = kv_pb2.WatchRequest()
     request.CopyFrom(self._request)
-    request.token, request.present = "", False
+    # A node tells of damaged keys only a watch that reads them.
+    request.token, request.present, request.keys_only = "", own.HasField("incomplete"), True
     with contextlib.suppress(Error, ChannelClosed):
       connection = await self._connections.get(index, _LOOK_SECONDS_MAX)
       stream = _Stream(connection, request)
       try:
-        return (await stream.read(_LOOK_SECONDS_MAX)).reachable_count
+        return _rank_of(await stream.read(_LOOK_SECONDS_MAX))
       except grpc.RpcError:
         self._connections.drop(connection)  # It would back off for ever longer.
       finally:
         stream.cancel()
     return 0
+
+
+def _rank_of(response: kv_pb2.WatchResponse) -> int:
+  """A node is better if it reaches more voters, up to a majority, and then if it lacks nothing."""
+  reach = min(response.reachable_count, response.member_count // 2 + 1)
+  return 2 * reach + (not response.HasField("incomplete"))
 
 
 def _event_of(event: Any) -> Event:

@@ -43,12 +43,14 @@ class BatchWriteResponse(_message.Message):
     def __init__(self, versions: _Optional[_Iterable[_Union[Version, _Mapping]]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., superseded: _Optional[_Iterable[_Union[Superseded, _Mapping]]] = ...) -> None: ...
 
 class CountRequest(_message.Message):
-    __slots__ = ["range", "token"]
+    __slots__ = ["allow_behind", "range", "token"]
+    ALLOW_BEHIND_FIELD_NUMBER: _ClassVar[int]
     RANGE_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    allow_behind: bool
     range: KeyRange
     token: str
-    def __init__(self, range: _Optional[_Union[KeyRange, _Mapping]] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, range: _Optional[_Union[KeyRange, _Mapping]] = ..., token: _Optional[str] = ..., allow_behind: bool = ...) -> None: ...
 
 class CountResponse(_message.Message):
     __slots__ = ["count", "incomplete", "token"]
@@ -61,14 +63,16 @@ class CountResponse(_message.Message):
     def __init__(self, count: _Optional[int] = ..., token: _Optional[str] = ..., incomplete: _Optional[_Union[Incomplete, _Mapping]] = ...) -> None: ...
 
 class DeleteRangeRequest(_message.Message):
-    __slots__ = ["level", "range", "token"]
+    __slots__ = ["allow_behind", "level", "range", "token"]
+    ALLOW_BEHIND_FIELD_NUMBER: _ClassVar[int]
     LEVEL_FIELD_NUMBER: _ClassVar[int]
     RANGE_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    allow_behind: bool
     level: Level
     range: KeyRange
     token: str
-    def __init__(self, range: _Optional[_Union[KeyRange, _Mapping]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, range: _Optional[_Union[KeyRange, _Mapping]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., allow_behind: bool = ...) -> None: ...
 
 class DeleteRangeResponse(_message.Message):
     __slots__ = ["deleted_count", "incomplete", "level", "token"]
@@ -138,14 +142,16 @@ class DigestsResponse(_message.Message):
     def __init__(self, digests: _Optional[_Iterable[_Union[RangeDigest, _Mapping]]] = ..., clock_ms: _Optional[int] = ..., cluster_id: _Optional[int] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., damaged: bool = ...) -> None: ...
 
 class GetRequest(_message.Message):
-    __slots__ = ["key", "level", "token"]
+    __slots__ = ["allow_behind", "key", "level", "token"]
+    ALLOW_BEHIND_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     LEVEL_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    allow_behind: bool
     key: bytes
     level: Level
     token: str
-    def __init__(self, key: _Optional[bytes] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, key: _Optional[bytes] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., allow_behind: bool = ...) -> None: ...
 
 class GetResponse(_message.Message):
     __slots__ = ["expires_at_ms", "level", "token", "value", "version"]
@@ -179,20 +185,22 @@ class Incomplete(_message.Message):
     def __init__(self, cause: _Optional[_Union[Incomplete.Cause, str]] = ..., keys_missing: bool = ..., message: _Optional[str] = ...) -> None: ...
 
 class IncrementRequest(_message.Message):
-    __slots__ = ["by", "key", "level", "must_exist", "token", "ttl"]
+    __slots__ = ["allow_behind", "by", "key", "level", "must_exist", "token", "ttl"]
+    ALLOW_BEHIND_FIELD_NUMBER: _ClassVar[int]
     BY_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     LEVEL_FIELD_NUMBER: _ClassVar[int]
     MUST_EXIST_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
     TTL_FIELD_NUMBER: _ClassVar[int]
+    allow_behind: bool
     by: int
     key: bytes
     level: Level
     must_exist: bool
     token: str
     ttl: _duration_pb2.Duration
-    def __init__(self, key: _Optional[bytes] = ..., by: _Optional[int] = ..., ttl: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., must_exist: bool = ...) -> None: ...
+    def __init__(self, key: _Optional[bytes] = ..., by: _Optional[int] = ..., ttl: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., must_exist: bool = ..., allow_behind: bool = ...) -> None: ...
 
 class IncrementResponse(_message.Message):
     __slots__ = ["expires_at_ms", "level", "superseded", "token", "value", "version"]
@@ -220,7 +228,8 @@ class KeyRange(_message.Message):
     def __init__(self, prefix: _Optional[bytes] = ..., to: _Optional[bytes] = ..., **kwargs) -> None: ...
 
 class ListRequest(_message.Message):
-    __slots__ = ["background", "detail", "limit", "page_token", "range", "reverse", "token"]
+    __slots__ = ["allow_behind", "background", "detail", "limit", "page_token", "range", "reverse", "token"]
+    ALLOW_BEHIND_FIELD_NUMBER: _ClassVar[int]
     BACKGROUND_FIELD_NUMBER: _ClassVar[int]
     DETAIL_FIELD_NUMBER: _ClassVar[int]
     LIMIT_FIELD_NUMBER: _ClassVar[int]
@@ -228,6 +237,7 @@ class ListRequest(_message.Message):
     RANGE_FIELD_NUMBER: _ClassVar[int]
     REVERSE_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    allow_behind: bool
     background: bool
     detail: ListDetail
     limit: int
@@ -235,7 +245,7 @@ class ListRequest(_message.Message):
     range: KeyRange
     reverse: bool
     token: str
-    def __init__(self, range: _Optional[_Union[KeyRange, _Mapping]] = ..., reverse: bool = ..., limit: _Optional[int] = ..., detail: _Optional[_Union[ListDetail, str]] = ..., page_token: _Optional[bytes] = ..., token: _Optional[str] = ..., background: bool = ...) -> None: ...
+    def __init__(self, range: _Optional[_Union[KeyRange, _Mapping]] = ..., reverse: bool = ..., limit: _Optional[int] = ..., detail: _Optional[_Union[ListDetail, str]] = ..., page_token: _Optional[bytes] = ..., token: _Optional[str] = ..., background: bool = ..., allow_behind: bool = ...) -> None: ...
 
 class ListResponse(_message.Message):
     __slots__ = ["incomplete", "items", "next_page_token", "token"]
@@ -250,16 +260,18 @@ class ListResponse(_message.Message):
     def __init__(self, items: _Optional[_Iterable[_Union[ScanResponse.Item, _Mapping]]] = ..., next_page_token: _Optional[bytes] = ..., token: _Optional[str] = ..., incomplete: _Optional[_Union[Incomplete, _Mapping]] = ...) -> None: ...
 
 class MultiGetRequest(_message.Message):
-    __slots__ = ["background", "keys", "level", "token"]
+    __slots__ = ["allow_behind", "background", "keys", "level", "token"]
+    ALLOW_BEHIND_FIELD_NUMBER: _ClassVar[int]
     BACKGROUND_FIELD_NUMBER: _ClassVar[int]
     KEYS_FIELD_NUMBER: _ClassVar[int]
     LEVEL_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    allow_behind: bool
     background: bool
     keys: _containers.RepeatedScalarFieldContainer[bytes]
     level: Level
     token: str
-    def __init__(self, keys: _Optional[_Iterable[bytes]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., background: bool = ...) -> None: ...
+    def __init__(self, keys: _Optional[_Iterable[bytes]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., background: bool = ..., allow_behind: bool = ...) -> None: ...
 
 class MultiGetResponse(_message.Message):
     __slots__ = ["items", "level", "token"]
@@ -297,16 +309,18 @@ class Operation(_message.Message):
     def __init__(self, kind: _Optional[_Union[OperationKind, str]] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., ttl: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., expires_at_ms: _Optional[int] = ...) -> None: ...
 
 class PipelineRequest(_message.Message):
-    __slots__ = ["id", "level", "operations", "token"]
+    __slots__ = ["allow_behind", "id", "level", "operations", "token"]
+    ALLOW_BEHIND_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     LEVEL_FIELD_NUMBER: _ClassVar[int]
     OPERATIONS_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    allow_behind: bool
     id: int
     level: Level
     operations: _containers.RepeatedCompositeFieldContainer[Operation]
     token: str
-    def __init__(self, id: _Optional[int] = ..., operations: _Optional[_Iterable[_Union[Operation, _Mapping]]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, id: _Optional[int] = ..., operations: _Optional[_Iterable[_Union[Operation, _Mapping]]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., allow_behind: bool = ...) -> None: ...
 
 class PipelineResponse(_message.Message):
     __slots__ = ["id", "level", "results", "superseded", "token"]
@@ -384,18 +398,20 @@ class RangeDigest(_message.Message):
     def __init__(self, count: _Optional[int] = ..., digest: _Optional[bytes] = ..., bytes: _Optional[int] = ...) -> None: ...
 
 class ScanRequest(_message.Message):
-    __slots__ = ["keys_only", "page_size", "page_token", "prefix", "token"]
+    __slots__ = ["allow_behind", "keys_only", "page_size", "page_token", "prefix", "token"]
+    ALLOW_BEHIND_FIELD_NUMBER: _ClassVar[int]
     KEYS_ONLY_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    allow_behind: bool
     keys_only: bool
     page_size: int
     page_token: bytes
     prefix: bytes
     token: str
-    def __init__(self, prefix: _Optional[bytes] = ..., page_token: _Optional[bytes] = ..., page_size: _Optional[int] = ..., keys_only: bool = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, prefix: _Optional[bytes] = ..., page_token: _Optional[bytes] = ..., page_size: _Optional[int] = ..., keys_only: bool = ..., token: _Optional[str] = ..., allow_behind: bool = ...) -> None: ...
 
 class ScanResponse(_message.Message):
     __slots__ = ["incomplete", "items", "next_page_token", "token"]
@@ -431,16 +447,18 @@ class Superseded(_message.Message):
     def __init__(self, version: _Optional[_Union[Version, _Mapping]] = ..., by: _Optional[_Union[Version, _Mapping]] = ...) -> None: ...
 
 class TouchRequest(_message.Message):
-    __slots__ = ["key", "level", "token", "ttl"]
+    __slots__ = ["allow_behind", "key", "level", "token", "ttl"]
+    ALLOW_BEHIND_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     LEVEL_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
     TTL_FIELD_NUMBER: _ClassVar[int]
+    allow_behind: bool
     key: bytes
     level: Level
     token: str
     ttl: _duration_pb2.Duration
-    def __init__(self, key: _Optional[bytes] = ..., ttl: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, key: _Optional[bytes] = ..., ttl: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., allow_behind: bool = ...) -> None: ...
 
 class TouchResponse(_message.Message):
     __slots__ = ["expires_at_ms", "level", "superseded", "token", "version"]
@@ -457,16 +475,18 @@ class TouchResponse(_message.Message):
     def __init__(self, version: _Optional[_Union[Version, _Mapping]] = ..., expires_at_ms: _Optional[int] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., superseded: _Optional[_Iterable[_Union[Superseded, _Mapping]]] = ...) -> None: ...
 
 class TransactRequest(_message.Message):
-    __slots__ = ["level", "operations", "preconditions", "token"]
+    __slots__ = ["allow_behind", "level", "operations", "preconditions", "token"]
+    ALLOW_BEHIND_FIELD_NUMBER: _ClassVar[int]
     LEVEL_FIELD_NUMBER: _ClassVar[int]
     OPERATIONS_FIELD_NUMBER: _ClassVar[int]
     PRECONDITIONS_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    allow_behind: bool
     level: Level
     operations: _containers.RepeatedCompositeFieldContainer[Operation]
     preconditions: _containers.RepeatedCompositeFieldContainer[Precondition]
     token: str
-    def __init__(self, preconditions: _Optional[_Iterable[_Union[Precondition, _Mapping]]] = ..., operations: _Optional[_Iterable[_Union[Operation, _Mapping]]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ...) -> None: ...
+    def __init__(self, preconditions: _Optional[_Iterable[_Union[Precondition, _Mapping]]] = ..., operations: _Optional[_Iterable[_Union[Operation, _Mapping]]] = ..., level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., allow_behind: bool = ...) -> None: ...
 
 class TransactResponse(_message.Message):
     __slots__ = ["level", "superseded", "token", "versions"]
@@ -483,10 +503,12 @@ class TransactResponse(_message.Message):
 class TransactionRequest(_message.Message):
     __slots__ = ["begin", "commit", "operation", "rollback"]
     class Begin(_message.Message):
-        __slots__ = ["token"]
+        __slots__ = ["allow_behind", "token"]
+        ALLOW_BEHIND_FIELD_NUMBER: _ClassVar[int]
         TOKEN_FIELD_NUMBER: _ClassVar[int]
+        allow_behind: bool
         token: str
-        def __init__(self, token: _Optional[str] = ...) -> None: ...
+        def __init__(self, token: _Optional[str] = ..., allow_behind: bool = ...) -> None: ...
     class Commit(_message.Message):
         __slots__ = ["level"]
         LEVEL_FIELD_NUMBER: _ClassVar[int]
@@ -554,7 +576,8 @@ class WaitResponse(_message.Message):
     def __init__(self, level: _Optional[_Union[Level, str]] = ..., token: _Optional[str] = ..., edge: bool = ...) -> None: ...
 
 class WatchRequest(_message.Message):
-    __slots__ = ["expiry", "key", "keys_only", "may_start_over", "present", "progress_interval_ms", "range", "token"]
+    __slots__ = ["allow_behind", "expiry", "key", "keys_only", "may_start_over", "present", "progress_interval_ms", "range", "token"]
+    ALLOW_BEHIND_FIELD_NUMBER: _ClassVar[int]
     EXPIRY_FIELD_NUMBER: _ClassVar[int]
     KEYS_ONLY_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
@@ -563,6 +586,7 @@ class WatchRequest(_message.Message):
     PROGRESS_INTERVAL_MS_FIELD_NUMBER: _ClassVar[int]
     RANGE_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
+    allow_behind: bool
     expiry: bool
     key: bytes
     keys_only: bool
@@ -571,7 +595,7 @@ class WatchRequest(_message.Message):
     progress_interval_ms: int
     range: KeyRange
     token: str
-    def __init__(self, key: _Optional[bytes] = ..., range: _Optional[_Union[KeyRange, _Mapping]] = ..., token: _Optional[str] = ..., present: bool = ..., may_start_over: bool = ..., expiry: bool = ..., keys_only: bool = ..., progress_interval_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, key: _Optional[bytes] = ..., range: _Optional[_Union[KeyRange, _Mapping]] = ..., token: _Optional[str] = ..., present: bool = ..., may_start_over: bool = ..., expiry: bool = ..., keys_only: bool = ..., progress_interval_ms: _Optional[int] = ..., allow_behind: bool = ...) -> None: ...
 
 class WatchResponse(_message.Message):
     __slots__ = ["clock_ms", "current", "cut_off", "events", "expiry", "fell_behind", "incomplete", "member_count", "reachable_count", "starts_over", "token"]

@@ -196,7 +196,7 @@ class KvServiceServicer(object):
     def Digests(self, request, context):
         """Hashes the live keys of some ranges, without their versions. So equal digests prove equal
         content, also between two clusters. It reads no value. KEY_INDEX_MISSING if the node's index of
-        keys is off or being built; NODE_STALE while the node is filling or stale.
+        keys is off or being built; NODE_STALE while the node is behind.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -16,6 +16,20 @@ import (
 type operations struct {
 	db              atomic.Pointer[slipstream.Client]
 	watchers, locks sync.Map
+
+	mutex      sync.Mutex
+	incomplete []any
+}
+
+// telling returns the options of a call that can be incomplete.
+func (o *operations) telling(r request) []slipstream.Option {
+	return append(r.options(), slipstream.WithOnIncomplete(func(told slipstream.Incomplete) {
+		o.mutex.Lock()
+		defer o.mutex.Unlock()
+		o.incomplete = append(o.incomplete, map[string]any{
+			"cause": told.Cause, "keys_missing": told.KeysMissing, "endpoint": told.Endpoint,
+		})
+	}))
 }
 
 // run returns the result of an operation in the form of the protocol. With an error, the result
@@ -24,6 +38,10 @@ func (o *operations) run(r request) (any, error) {
 	switch {
 	case r.Op == "open":
 		return nil, o.open(r)
+	case r.Op == "incomplete":
+		o.mutex.Lock()
+		defer o.mutex.Unlock()
+		return append([]any{}, o.incomplete...), nil
 	case strings.HasPrefix(r.Op, "watch"):
 		return o.runOnWatch(r)
 	case strings.Contains(r.Op, "lock"):
@@ -34,7 +52,7 @@ func (o *operations) run(r request) (any, error) {
 	if r.Key != nil {
 		return runOnKey(ctx, o.db.Load(), *r.Key, r)
 	}
-	return runOnClient(ctx, o.db.Load(), r)
+	return o.runOnClient(ctx, r)
 }
 
 func contextFor(timeout *seconds) (context.Context, context.CancelFunc) {
@@ -48,6 +66,7 @@ func (o *operations) open(r request) error {
 	db, err := slipstream.New(slipstream.Config{
 		Endpoints: r.Endpoints, TLSDir: r.TLSDir, Level: r.Level, Timeout: r.Timeout.duration(),
 		NoSessionToken: r.SessionToken != nil && !*r.SessionToken,
+		AllowBehind:    r.AllowBehind != nil && *r.AllowBehind,
 	})
 	o.db.Store(db)
 	return err
@@ -95,8 +114,8 @@ func runOnKey(ctx context.Context, db *slipstream.Client, key string, r request)
 	return nil, fmt.Errorf("no operation on a key is called %q", r.Op)
 }
 
-func runOnClient(ctx context.Context, db *slipstream.Client, r request) (any, error) {
-	shown := []any{}
+func (o *operations) runOnClient(ctx context.Context, r request) (any, error) {
+	db, shown := o.db.Load(), []any{}
 	switch r.Op {
 	case "close":
 		return nil, db.Close()
@@ -116,7 +135,7 @@ func runOnClient(ctx context.Context, db *slipstream.Client, r request) (any, er
 		}
 		return shown, err
 	case "scan":
-		scanner := db.Scan(ctx, r.Prefix, r.options()...)
+		scanner := db.Scan(ctx, r.Prefix, o.telling(r)...)
 		for scanner.Next() {
 			shown = append(shown, shownItem(scanner.Item()))
 		}
@@ -128,7 +147,7 @@ func runOnClient(ctx context.Context, db *slipstream.Client, r request) (any, er
 		}
 		return len(pairs), db.PutMany(ctx, pairs, r.options()...)
 	case "delete_prefix":
-		return db.DeletePrefix(ctx, r.Prefix, r.options()...)
+		return db.DeletePrefix(ctx, r.Prefix, o.telling(r)...)
 	case "transact":
 		var conditions []slipstream.Condition
 		for key, expected := range r.Expect {
@@ -149,7 +168,7 @@ func (o *operations) runOnWatch(r request) (any, error) {
 		if r.Key != nil {
 			watch, keys = o.db.Load().Watch, *r.Key
 		}
-		watcher, err := watch(context.Background(), keys, r.options()...)
+		watcher, err := watch(context.Background(), keys, o.telling(r)...)
 		o.watchers.Store(r.Name, watcher)
 		return nil, err
 	}

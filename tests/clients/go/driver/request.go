@@ -17,6 +17,7 @@ type request struct {
 	Endpoints    []string
 	TLSDir       string `json:"tls_dir"`
 	SessionToken *bool  `json:"session_token"`
+	AllowBehind  *bool  `json:"allow_behind"`
 
 	Level   slipstream.Level
 	Timeout *seconds
@@ -57,6 +58,9 @@ func (r request) options() []slipstream.Option {
 	}
 	if r.TTL != nil && r.Op != "touch" {
 		options = append(options, slipstream.WithTTL(r.TTL.duration()))
+	}
+	if r.AllowBehind != nil {
+		options = append(options, slipstream.WithAllowBehind(*r.AllowBehind))
 	}
 	add(r.Level != "", slipstream.WithLevel(r.Level))
 	add(r.MustExist, slipstream.WithMustExist())
