@@ -5,7 +5,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "base/arguments.h"
+#include "base/status_macros.h"
 #include "base/version.h"
+#include "cli/client/behind.h"
 #include "cli/report/level_name.h"
 #include "cli/terminal/exit_code.h"
 #include "cli/terminal/text.h"
@@ -37,17 +39,28 @@ void ConsistencyFlags::AddTokenFileTo(CLI::App& command) {
       ->check(base::WhyNoValue);
 }
 
+void ConsistencyFlags::AddAllowBehindTo(CLI::App& command) {
+  has_behind_flag_ = true;
+  command.add_flag("--allow-behind", allows_behind_, kAllowBehindHelp);
+}
+
 absl::StatusOr<Consistency> ConsistencyFlags::Open(Keys keys) const {
-  if (!has_level()) return Consistency::Open(v1::LEVEL_UNSPECIFIED, token_path_);
+  SLIP_ASSIGN_OR_RETURN(const v1::Level level, ParseLevel(keys));
+  SLIP_ASSIGN_OR_RETURN(Consistency consistency, Consistency::Open(level, token_path_));
+  if (has_behind_flag_) consistency.set_behind(BehindOfFlag(allows_behind_));
+  return consistency;
+}
+
+absl::StatusOr<v1::Level> ConsistencyFlags::ParseLevel(Keys keys) const {
+  if (!has_level()) return v1::LEVEL_UNSPECIFIED;
   for (const v1::Level level : {v1::LEVEL_ONE, v1::LEVEL_QUORUM, v1::LEVEL_ALL}) {
-    if (absl::EqualsIgnoreCase(level_text_, LevelName(level)))
-      return Consistency::Open(level, token_path_);
+    if (absl::EqualsIgnoreCase(level_text_, LevelName(level))) return level;
   }
   if (!absl::EqualsIgnoreCase(level_text_, LevelName(v1::LEVEL_SERIAL))) {
     return UsageError(
         absl::StrCat("--level: ", Quote(level_text_), " is not a level; write ", LevelsFor(keys)));
   }
-  if (keys == Keys::kOne) return Consistency::Open(v1::LEVEL_SERIAL, token_path_);
+  if (keys == Keys::kOne) return v1::LEVEL_SERIAL;
   return UsageError(absl::StrCat(
       "--level: serial is only for get, put, delete, incr and touch of one key; write ",
       LevelsFor(keys)));

@@ -1,4 +1,4 @@
-// ConsistencyFlags: --level and --token-file; and versions as flags name them.
+// ConsistencyFlags: --level, --token-file and --allow-behind; and versions as flags name them.
 #ifndef SLIPSTREAM_CLI_CONSISTENCY_FLAGS_H_
 #define SLIPSTREAM_CLI_CONSISTENCY_FLAGS_H_
 
@@ -24,18 +24,23 @@ class ConsistencyFlags {
   }
   void AddToRead(CLI::App& command, Keys keys) { AddBothTo(command, keys, "one"); }
   void AddTokenFileTo(CLI::App& command);
+  void AddAllowBehindTo(CLI::App& command);
 
   bool has_level() const { return !level_text_.empty(); }
   bool has_token_file() const { return !token_path_.empty(); }
+  bool allows_behind() const { return allows_behind_; }
 
   // A usage error for a level that is unknown, or not for `keys`; others as of Consistency::Open.
   absl::StatusOr<Consistency> Open(Keys keys = Keys::kMany) const;
 
  private:
   void AddBothTo(CLI::App& command, Keys keys, absl::string_view default_level);
+  absl::StatusOr<v1::Level> ParseLevel(Keys keys) const;
 
   std::string level_text_;
   std::string token_path_;
+  bool has_behind_flag_ = false;
+  bool allows_behind_ = false;
 };
 
 // Returns the version that `flag` was given; a usage error if it is none.

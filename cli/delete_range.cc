@@ -8,10 +8,11 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/time.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "cli/client/behind.h"
 #include "cli/client/client.h"
-#include "cli/client/completeness.h"
 #include "cli/client/key_listing.h"
 #include "cli/client/outcome.h"
 #include "cli/mirror/mirror_warnings.h"
@@ -27,12 +28,6 @@
 
 namespace slipstream::cli {
 namespace {
-
-// Returns how many keys of `range` the node has that is to delete them.
-absl::StatusOr<v1::CountResponse> Count(const v1::KeyRange& range, Client& client,
-                                        const Session& session) {
-  return client.Count(range, session.is_timeout_given ? session.timeout : kCountTimeout);
-}
 
 // A range may be empty by deletes whose outcome was unknown. A node that finds nothing to delete
 // waits until they have reached the level. It is given a range that can hold no key, as nobody was
@@ -53,33 +48,45 @@ absl::Status AwaitEmpty(Client& client) {
 // The keys that a node has of some ranges.
 struct Counted {
   uint64_t count = 0;
-  std::vector<std::string> parts;  // In words, for each range that has some.
+  std::vector<std::string> parts;  // In words, for each range that may have some.
+  bool is_incomplete = false;
 };
 
-// Counts at the first endpoint that is not behind. If all are, `completeness` knows.
-absl::StatusOr<Counted> CountAll(const std::vector<v1::KeyRange>& ranges, Client& client,
-                                 Completeness& completeness, const Session& session) {
-  while (true) {
-    Counted counted;
-    absl::Status status;
-    for (const v1::KeyRange& range : ranges) {
-      SLIP_ASSIGN_OR_RETURN(const v1::CountResponse response, Count(range, client, session));
-      // Damaged keys are deleted too.
-      if (!response.incomplete().keys_missing())
-        status = completeness.Admit(client.endpoint(), response.incomplete());
-      if (!status.ok()) break;
-      counted.count += response.count();
-      if (response.count() > 0) counted.parts.push_back(DescribeKeys(response.count(), range));
+// Asks `request` of each of `ranges`.
+absl::StatusOr<Counted> CountEach(v1::CountRequest request, const std::vector<v1::KeyRange>& ranges,
+                                  Client& client, const Session& session) {
+  const absl::Duration timeout = session.is_timeout_given ? session.timeout : kCountTimeout;
+  Counted counted;
+  for (const v1::KeyRange& range : ranges) {
+    *request.mutable_range() = range;
+    SLIP_ASSIGN_OR_RETURN(const v1::CountResponse response, client.Count(request, timeout));
+    counted.count += response.count();
+    counted.is_incomplete = counted.is_incomplete || response.has_incomplete();
+    if (response.has_incomplete()) {
+      counted.parts.push_back("at least " + DescribeKeys(response.count(), range));
+    } else if (response.count() > 0) {
+      counted.parts.push_back(DescribeKeys(response.count(), range));
     }
-    if (status.ok()) return counted;
-    if (!completeness.Retries(client.endpoint(), status, [&] { return client.MoveOn(); }))
-      return status;
   }
+  return counted;
 }
 
-// Deletes the keys of `ranges`, about `count`; returns how many they were.
-absl::StatusOr<uint64_t> DeleteCounted(const std::vector<v1::KeyRange>& ranges, uint64_t count,
-                                       Client& client, Session& session) {
+// Counts at the first endpoint that lacks nothing. If there is none, it counts what the first one
+// has, as the delete is the way out of damage and of a full disk.
+absl::StatusOr<Counted> CountAll(const std::vector<v1::KeyRange>& ranges, Client& client,
+                                 const Session& session) {
+  v1::CountRequest request;
+  absl::StatusOr<Counted> counted = CountEach(request, ranges, client, session);
+  if (!IsRefusalOfLack(counted.status())) return counted;
+  SLIP_RETURN_IF_ERROR(client.MoveOn());
+  request.set_allow_behind(true);
+  return CountEach(request, ranges, client, session);
+}
+
+// Deletes the keys of `ranges`, about as many as `counted`; returns how many they were.
+absl::StatusOr<uint64_t> DeleteCounted(const std::vector<v1::KeyRange>& ranges,
+                                       const Counted& counted, Client& client, Session& session) {
+  const uint64_t count = counted.count;
   Progress progress(session.error, "deleted");
   const Interrupt interrupt;
   const std::string first = client.endpoint();  // Each node counts the deletes in its own copy.
@@ -104,7 +111,10 @@ absl::StatusOr<uint64_t> DeleteCounted(const std::vector<v1::KeyRange>& ranges, 
     progress.Say(absl::StrCat("slipctl: ", status.message()));
     interrupt.Obey();
   }
-  return status;
+  const bool is_of_lack =
+      counted.is_incomplete && base::ReasonOf(status) == gossip::kReasonOutcomeUnknown;
+  return is_of_lack && client.behind() == Behind::kFlagOffered ? WithAllowBehindHint(status)
+                                                               : status;
 }
 
 void Report(uint64_t deleted_count, Session& session) {
@@ -135,14 +145,12 @@ absl::StatusOr<ExitCode> DeleteRange(const DeleteScope& scope, const Consistency
   }
   SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session, consistency));
   SLIP_RETURN_IF_ERROR(PreferCurrentNode(*client, session.nodes));
-  Completeness completeness;
-  SLIP_ASSIGN_OR_RETURN(Counted counted, CountAll(ranges, *client, completeness, session));
+  SLIP_ASSIGN_OR_RETURN(Counted counted, CountAll(ranges, *client, session));
   // Without a level, the node's own holds. The wait also brings the keys that the node lacks.
-  if (counted.count == 0 && consistency.level() != v1::LEVEL_ONE) {
+  if (counted.parts.empty() && consistency.level() != v1::LEVEL_ONE) {
     SLIP_RETURN_IF_ERROR(AwaitEmpty(*client));
-    SLIP_ASSIGN_OR_RETURN(counted, CountAll(ranges, *client, completeness, session));
+    SLIP_ASSIGN_OR_RETURN(counted, CountAll(ranges, *client, session));
   }
-  const auto& [count, parts] = counted;
   if (scope.covers_sessions) {
     // A session that is saved meanwhile may lose its deadline, and must not outlast that.
     ranges.push_back(scope.range);
@@ -150,21 +158,22 @@ absl::StatusOr<ExitCode> DeleteRange(const DeleteScope& scope, const Consistency
     session.error << SessionsWarning("their users can stay logged in") << "\n";
   }
   uint64_t deleted_count = 0;
-  if (count > 0) {
+  if (!counted.parts.empty()) {
+    client->WarnOfLack(session.error);
     MirrorWarnings warnings = MirrorWarnings::Read(client->endpoint(), session);
     for (const v1::KeyRange& range : ranges) warnings.NoteRange(range);
     for (const std::string& warning : warnings.Take()) session.error << warning << "\n";
     const std::string plan =
-        absl::StrCat("slipctl: ", absl::StrJoin(parts, " and "), " will be deleted on ",
+        absl::StrCat("slipctl: ", absl::StrJoin(counted.parts, " and "), " will be deleted on ",
                      client->endpoint(), " and its peers.");
     if (consent == Consent::kGiven) {
       session.error << plan << "\n";
     } else if (!IsAnsweredYes(absl::StrCat(plan, " Go on?"), session.in, session.error)) {
       return absl::CancelledError("nothing was deleted");
     }
-    SLIP_ASSIGN_OR_RETURN(deleted_count, DeleteCounted(ranges, count, *client, session));
+    SLIP_ASSIGN_OR_RETURN(deleted_count, DeleteCounted(ranges, counted, *client, session));
   }
-  SLIP_RETURN_IF_ERROR(completeness.Conclude(node::IfBehind::kAllow, session.error));
+  if (!counted.is_incomplete) client->WarnOfLack(session.error);
   Report(deleted_count, session);
   return ExitCode::kOk;
 }

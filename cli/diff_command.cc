@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "base/status_macros.h"
+#include "cli/client/behind.h"
 #include "cli/client/client.h"
 #include "cli/diff/compare_copies.h"
 #include "cli/diff/difference.h"
@@ -41,25 +42,35 @@ absl::StatusOr<Copy> ParseCopy(const std::string& word) {
       absl::StrCat(Quote(word), " is neither one HOST:PORT nor the directory of a snapshot"));
 }
 
-absl::StatusOr<std::unique_ptr<Client>> Connect(const Copy& node, const Session& session) {
+absl::StatusOr<std::unique_ptr<Client>> Connect(const Copy& node, Behind behind,
+                                                const Session& session) {
+  Consistency consistency;
+  consistency.set_behind(behind);
   return Client::Connect(
-      {.endpoints = {node.endpoint}, .tls_directory = session.nodes.tls_directory},
-      session.timeout);
+      {.endpoints = {node.endpoint}, .tls_directory = session.nodes.tls_directory}, session.timeout,
+      std::move(consistency));
 }
 
-absl::StatusOr<Compared> Compare(const Copy& a, const Copy& b, const Session& session,
-                                 const TakeDifference& take) {
+absl::StatusOr<Compared> Compare(const Copy& a, const Copy& b, Behind behind,
+                                 const Session& session, const TakeDifference& take) {
   if (b.endpoint.empty()) {
     if (a.endpoint.empty()) return UsageError("one of A and B must be a node, HOST:PORT");
-    return Compare(b, a, session, [&take](Difference difference) {
+    return Compare(b, a, behind, session, [&take](Difference difference) {
       std::swap(difference.a, difference.b);
       return take(std::move(difference));
     });
   }
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> of_b, Connect(b, session));
-  if (a.endpoint.empty()) return CompareSnapshot(a.directory, *of_b, take);
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> of_a, Connect(a, session));
-  return CompareNodes(*of_a, *of_b, session.timeout, take);
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> of_b, Connect(b, behind, session));
+  Compared compared;
+  if (a.endpoint.empty()) {
+    SLIP_ASSIGN_OR_RETURN(compared, CompareSnapshot(a.directory, *of_b, take));
+  } else {
+    SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> of_a, Connect(a, behind, session));
+    SLIP_ASSIGN_OR_RETURN(compared, CompareNodes(*of_a, *of_b, session.timeout, take));
+    of_a->WarnOfLack(session.error);
+  }
+  of_b->WarnOfLack(session.error);
+  return compared;
 }
 
 std::string Summarize(uint64_t difference_count, const Compared& compared) {
@@ -92,7 +103,8 @@ absl::StatusOr<ExitCode> DiffCommand::Diff(Session& session) const {
                                                           : DifferenceLine(difference));
     return session.out ? absl::OkStatus() : absl::UnknownError("cannot write to standard output");
   };
-  SLIP_ASSIGN_OR_RETURN(const Compared compared, Compare(a, b, session, print));
+  SLIP_ASSIGN_OR_RETURN(const Compared compared,
+                        Compare(a, b, BehindOfFlag(allows_behind_), session, print));
   session.out.flush();
   session.error << "slipctl: " << Summarize(count, compared) << "\n";
   return count == 0 ? ExitCode::kOk : ExitCode::kNotConverged;
@@ -112,6 +124,7 @@ void DiffCommand::Register(CommandLine& line) {
       [this](Session& session) { return Diff(session); });
   diff.add_option("A", a_, "A node as HOST:PORT, or the directory of a snapshot")->required();
   diff.add_option("B", b_, "The node or snapshot to compare with")->required();
+  diff.add_flag("--allow-behind", allows_behind_, kAllowBehindHelp);
 }
 
 }  // namespace slipstream::cli

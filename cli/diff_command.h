@@ -22,6 +22,7 @@ class DiffCommand {
 
   std::string a_;
   std::string b_;
+  bool allows_behind_ = false;
 };
 
 }  // namespace slipstream::cli

@@ -13,6 +13,7 @@
 #include "absl/time/time.h"
 #include "base/arguments.h"
 #include "base/status_macros.h"
+#include "cli/client/backup_node.h"
 #include "cli/client/client.h"
 #include "cli/client/key_listing.h"
 #include "cli/offline/snapshot_keys.h"
@@ -47,7 +48,8 @@ absl::StatusOr<PairFormat> ParseExportFormat(absl::string_view text) {
       absl::StrCat("--format: ", Quote(text), " is not a format; write jsonl, tsv or csv"));
 }
 
-// A listing goes on at another node when its own leaves, and ends early if that one lacks keys.
+// A listing goes on at another node when its own leaves. That one may be unfit for a backup
+// although it owes no writes, as a removed one is.
 absl::Status CheckSuccessor(Client& client) {
   SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse status, client.Status());
   if (status.backup().problem().empty()) return absl::OkStatus();
@@ -80,10 +82,9 @@ absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
                                    "; leave one out, or name a FILE"));
   }
   const absl::Time begin = absl::Now();
-  Completeness completeness;
-  SLIP_ASSIGN_OR_RETURN(const Source source,
-                        snapshot_.is_given() ? OpenSnapshot(request, session)
-                                             : OpenNode(request, ranges, completeness, session));
+  SLIP_ASSIGN_OR_RETURN(const Source source, snapshot_.is_given()
+                                                 ? OpenSnapshot(request, session)
+                                                 : OpenNode(request, ranges, session));
   const Interrupt interrupt;
   const absl::StatusOr<Amount> written =
       to_file ? WriteFile(source, format, interrupt, session)
@@ -98,6 +99,7 @@ absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
     interrupt.Obey();
   }
   SLIP_RETURN_IF_ERROR(written.status());
+  if (source.client != nullptr) source.client->WarnOfLack(session.error);
   const absl::Duration elapsed = absl::Now() - begin;
   if (to_file && session.format == OutputFormat::kJson) {
     session.out << Line(Json{{"keys", written->key_count},
@@ -108,29 +110,30 @@ absl::StatusOr<ExitCode> ExportCommand::Export(Session& session) const {
                 << FormatBytes(written->bytes) << ") to " << file_ << " in "
                 << DescribeDuration(elapsed) << "\n";
   }
-  SLIP_RETURN_IF_ERROR(completeness.Conclude(allow_behind_.value(), session.error));
   return ExitCode::kOk;
 }
 
 absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(
     const v1::ListRequest& request, const std::vector<v1::KeyRange>& ranges,
-    Completeness& completeness, Session& session) const {
+    Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   // Shared, as a std::function must be copyable.
   SLIP_ASSIGN_OR_RETURN(const std::shared_ptr<Client> client,
                         Client::Connect(session.nodes, session.timeout, consistency));
   SLIP_RETURN_IF_ERROR(PreferCurrentNode(*client, session.nodes));
+  const node::IfBehind if_behind =
+      consistency_.allows_behind() ? node::IfBehind::kAllow : node::IfBehind::kRefuse;
   SLIP_ASSIGN_OR_RETURN(const v1::StatusResponse node_status,
-                        MoveToNodeForBackup(*client, session, allow_behind_.value()));
+                        MoveToNodeForBackup(*client, session, if_behind));
   // Without a whole index, each part of a list in byte order is a search through all keys.
   const bool by_hash = !client->is_limited() && node_status.key_index_share() < 1 &&
                        request.range().from().empty() && request.range().to().empty();
-  Source source;
+  Source source{.client = client};
   if (!range_.is_given()) source.key_count = node_status.key_count();
   if (!sessions_ && !IsAllKeys(request.range()) &&
       HasFurtherRecords(request.range(), client->endpoint(), session))
     session.error << SessionsWarning(kLossOfExport) << "\n";
-  source.list = [this, client, request, ranges, by_hash, &completeness,
+  source.list = [this, client, request, ranges, by_hash,
                  &session](Client::TakeItems take) -> absl::Status {
     const std::string first_endpoint = client->endpoint();
     if (by_hash) {
@@ -141,11 +144,9 @@ absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(
     for (const v1::KeyRange& range : ranges) {
       v1::ListRequest part = request;
       *part.mutable_range() = range;
-      SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(part, *client, completeness, take)
-                                   : client->List(part, take, completeness));
+      SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(part, *client, take) : client->List(part, take));
     }
-    const bool is_trusted =
-        client->endpoint() == first_endpoint || allow_behind_.value() == node::IfBehind::kAllow;
+    const bool is_trusted = client->endpoint() == first_endpoint || consistency_.allows_behind();
     return is_trusted ? absl::OkStatus() : CheckSuccessor(*client);
   };
   return source;
@@ -153,7 +154,6 @@ absl::StatusOr<ExportCommand::Source> ExportCommand::OpenNode(
 
 absl::StatusOr<ExportCommand::Source> ExportCommand::OpenSnapshot(const v1::ListRequest& request,
                                                                   Session& session) const {
-  SLIP_RETURN_IF_ERROR(allow_behind_.CheckNotGiven());
   if (file_ != "-") SLIP_RETURN_IF_ERROR(CheckOutsideSnapshot(file_, snapshot_.path()));
   bool has_sessions = false;
   const auto also = [&](absl::string_view key) {
@@ -245,7 +245,7 @@ void ExportCommand::Register(CommandLine& line) {
   command.add_flag("--sessions", sessions_, kSessionsHelp);
   command.add_flag("--force", force_, "Overwrite FILE if it exists");
   consistency_.AddTokenFileTo(command);
-  allow_behind_.AddTo(command);
+  consistency_.AddAllowBehindTo(command);
   snapshot_.AddTo(command);
 }
 

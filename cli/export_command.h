@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,7 +12,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "cli/client/backup_node.h"
 #include "cli/client/client.h"
 #include "cli/consistency_flags.h"
 #include "cli/range_flags.h"
@@ -36,15 +36,15 @@ class ExportCommand {
   using Write = std::function<absl::Status(absl::string_view bytes)>;
   // The keys to write: those of a node, or of a snapshot.
   struct Source {
-    std::function<absl::Status(Client::TakeItems take)> list;
-    std::optional<uint64_t> key_count;  // If it is known.
+    std::shared_ptr<Client> client = nullptr;  // Of a node. `list` has it too.
+    std::function<absl::Status(Client::TakeItems take)> list = nullptr;
+    std::optional<uint64_t> key_count = std::nullopt;  // If it is known.
   };
 
   absl::StatusOr<ExitCode> Export(Session& session) const;
   absl::StatusOr<PairFormat> ChooseFormat() const;
   absl::StatusOr<Source> OpenNode(const v1::ListRequest& request,
-                                  const std::vector<v1::KeyRange>& ranges,
-                                  Completeness& completeness, Session& session) const;
+                                  const std::vector<v1::KeyRange>& ranges, Session& session) const;
   absl::StatusOr<Source> OpenSnapshot(const v1::ListRequest& request, Session& session) const;
   absl::StatusOr<Amount> WriteFile(const Source& source, PairFormat format,
                                    const Interrupt& interrupt, Session& session) const;
@@ -60,7 +60,6 @@ class ExportCommand {
   bool sessions_ = false;
   bool force_ = false;
   ConsistencyFlags consistency_;
-  AllowBehindFlag allow_behind_;
   SnapshotFlag snapshot_;
 };
 

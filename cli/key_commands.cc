@@ -373,6 +373,7 @@ void KeyCommands::RegisterPut(CommandLine& line) {
       ->type_name("DURATION")
       ->check(base::WhyNoValue);
   consistency_.AddToWrite(put, Keys::kOne);
+  consistency_.AddAllowBehindTo(put);
 }
 
 void KeyCommands::RegisterDelete(CommandLine& line) {
@@ -401,6 +402,7 @@ void KeyCommands::RegisterDelete(CommandLine& line) {
   remove.add_flag("--sessions", sessions_, kSessionsHelp);
   remove.add_flag("--yes", yes_, "Skip the confirmation");
   consistency_.AddToWrite(remove, Keys::kOne);
+  consistency_.AddAllowBehindTo(remove);
 }
 
 void KeyCommands::RegisterIncrement(CommandLine& line) {
@@ -426,6 +428,7 @@ void KeyCommands::RegisterIncrement(CommandLine& line) {
       ->type_name("DURATION")
       ->check(base::WhyNoValue);
   consistency_.AddToWrite(increment, Keys::kOne);
+  consistency_.AddAllowBehindTo(increment);
 }
 
 void KeyCommands::RegisterTouch(CommandLine& line) {
@@ -447,6 +450,7 @@ void KeyCommands::RegisterTouch(CommandLine& line) {
       ->check(base::WhyNoValue)
       ->required();
   consistency_.AddToWrite(touch, Keys::kOne);
+  consistency_.AddAllowBehindTo(touch);
 }
 
 void KeyCommands::Register(CommandLine& line) {
@@ -466,6 +470,7 @@ void KeyCommands::Register(CommandLine& line) {
       [this](Session& session) { return Get(session); });
   get.add_option("KEY", key_, "The key")->required();
   consistency_.AddToRead(get, Keys::kOne);
+  consistency_.AddAllowBehindTo(get);
   snapshot_.AddTo(get);
   RegisterDelete(line);
   RegisterIncrement(line);

@@ -69,7 +69,6 @@ absl::StatusOr<ExitCode> ScanCommands::Scan(Session& session) const {
     return session.out ? absl::OkStatus() : absl::UnknownError("cannot write to standard output");
   };
   if (snapshot_.is_given()) {
-    SLIP_RETURN_IF_ERROR(allow_behind_.CheckNotGiven());
     SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<SnapshotKeys> keys,
                           snapshot_.Open(request, consistency_, session.error,
                                          by_hash ? KeyOrder::kHash : KeyOrder::kBytes));
@@ -79,17 +78,14 @@ absl::StatusOr<ExitCode> ScanCommands::Scan(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const Consistency consistency, consistency_.Open());
   SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session, consistency));
   SLIP_RETURN_IF_ERROR(PreferCurrentNode(*client, session.nodes));
-  Completeness completeness;
-  SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(request, *client, completeness, print)
-                               : client->List(request, print, completeness));
-  SLIP_RETURN_IF_ERROR(completeness.Conclude(allow_behind_.value(), session.error));
+  SLIP_RETURN_IF_ERROR(by_hash ? ScanKeys(request, *client, print) : client->List(request, print));
+  client->WarnOfLack(session.error);
   return ExitCode::kOk;
 }
 
-absl::StatusOr<uint64_t> ScanCommands::CountOf(const v1::KeyRange& range, const Session& session,
-                                               Completeness& completeness) const {
+absl::StatusOr<uint64_t> ScanCommands::CountOf(const v1::KeyRange& range,
+                                               const Session& session) const {
   if (snapshot_.is_given()) {
-    SLIP_RETURN_IF_ERROR(allow_behind_.CheckNotGiven());
     v1::ListRequest request;
     *request.mutable_range() = range;
     request.set_detail(v1::LIST_DETAIL_KEYS);
@@ -101,19 +97,21 @@ absl::StatusOr<uint64_t> ScanCommands::CountOf(const v1::KeyRange& range, const 
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         Client::Connect(session.nodes, ConnectTimeout(session), consistency));
   SLIP_RETURN_IF_ERROR(PreferCurrentNode(*client, session.nodes));
-  return CountKeys(range, session.timeout, *client, completeness);
+  v1::CountRequest request;
+  *request.mutable_range() = range;
+  SLIP_ASSIGN_OR_RETURN(const v1::CountResponse response, client->Count(request, session.timeout));
+  client->WarnOfLack(session.error);
+  return response.count();
 }
 
 absl::StatusOr<ExitCode> ScanCommands::Count(Session& session) const {
   SLIP_ASSIGN_OR_RETURN(const v1::KeyRange range, count_range_.Parse());
-  Completeness completeness;
-  SLIP_ASSIGN_OR_RETURN(const uint64_t count, CountOf(range, session, completeness));
+  SLIP_ASSIGN_OR_RETURN(const uint64_t count, CountOf(range, session));
   if (session.format == OutputFormat::kJson) {
     session.out << Line(Json{{"keys", count}});
   } else {
     session.out << count << "\n";
   }
-  SLIP_RETURN_IF_ERROR(completeness.Conclude(allow_behind_.value(), session.error));
   return ExitCode::kOk;
 }
 
@@ -147,7 +145,7 @@ void ScanCommands::RegisterScan(CommandLine& line) {
                   "key (default), or hash: by SHA-256(key),\nin one full scan")
       ->type_name("ORDER");
   consistency_.AddTokenFileTo(scan);
-  allow_behind_.AddTo(scan);
+  consistency_.AddAllowBehindTo(scan);
   snapshot_.AddTo(scan);
 }
 
@@ -166,7 +164,7 @@ void ScanCommands::RegisterCount(CommandLine& line) {
   count_range_.AddArgumentTo(count);
   count_range_.AddTo(count);
   consistency_.AddTokenFileTo(count);
-  allow_behind_.AddTo(count);
+  consistency_.AddAllowBehindTo(count);
   snapshot_.AddTo(count);
 }
 

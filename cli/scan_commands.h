@@ -7,8 +7,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cli/client/backup_node.h"
-#include "cli/client/completeness.h"
 #include "cli/consistency_flags.h"
 #include "cli/range_flags.h"
 #include "cli/snapshot_flag.h"
@@ -31,8 +29,7 @@ class ScanCommands {
 
   absl::StatusOr<ExitCode> Scan(Session& session) const;
   absl::StatusOr<ExitCode> Count(Session& session) const;
-  absl::StatusOr<uint64_t> CountOf(const v1::KeyRange& range, const Session& session,
-                                   Completeness& completeness) const;
+  absl::StatusOr<uint64_t> CountOf(const v1::KeyRange& range, const Session& session) const;
   absl::StatusOr<v1::ListRequest> ParseRequest(OutputFormat format) const;
   void Print(const v1::ScanResponse::Item& item, Session& session) const;
 
@@ -43,7 +40,6 @@ class ScanCommands {
   bool reverse_ = false;
   bool keys_only_ = false;
   ConsistencyFlags consistency_;
-  AllowBehindFlag allow_behind_;
   SnapshotFlag snapshot_;
 };
 

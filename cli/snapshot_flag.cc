@@ -25,6 +25,9 @@ absl::StatusOr<std::unique_ptr<SnapshotKeys>> SnapshotFlag::Open(
   if (consistency.has_token_file()) {
     return UsageError("--token-file has a node wait for writes, and --snapshot asks no node");
   }
+  if (consistency.allows_behind()) {
+    return UsageError("--allow-behind is about a node, and --snapshot asks none");
+  }
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<SnapshotKeys> keys,
                         SnapshotKeys::Open(path_, request, order, absl::Now(), also));
   storage::PosixFileSystem disk;

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/arguments.h"
 #include "base/status_macros.h"
+#include "cli/client/behind.h"
 #include "cli/client/client.h"
 #include "cli/client/token_file.h"
 #include "cli/terminal/error_message.h"
@@ -88,6 +89,7 @@ absl::StatusOr<v1::WatchRequest> WatchCommand::ParseRequest() const {
   // The present state would leave out what was deleted since the token.
   request.set_present(present_ && request.token().empty());
   request.set_expiry(expiry_);
+  request.set_allow_behind(allows_behind_);
   return request;
 }
 
@@ -148,6 +150,7 @@ void WatchCommand::Register(CommandLine& line) {
       ->type_name("FILE")
       ->check(base::WhyNoValue);
   watch.add_flag("--no-start-over", no_start_over_, "Exit with 4 instead of starting over");
+  watch.add_flag("--allow-behind", allows_behind_, kAllowBehindHelp);
   watch.add_option("--exec", command_, "Run this for each change")
       ->type_name("COMMAND")
       ->check(base::WhyNoValue);

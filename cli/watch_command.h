@@ -28,6 +28,7 @@ class WatchCommand {
   bool present_ = false;
   bool expiry_ = false;
   bool no_start_over_ = false;
+  bool allows_behind_ = false;
   std::string token_path_;
   std::string command_;
 };

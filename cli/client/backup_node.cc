@@ -12,7 +12,6 @@
 #include "base/status_macros.h"
 #include "cli/client/classify.h"
 #include "cli/terminal/error_message.h"
-#include "cli/terminal/exit_code.h"
 #include "cli/terminal/text.h"
 #include "gossip/marks/level.h"
 #include "node/threads/real_clock.h"
@@ -70,11 +69,6 @@ void AllowBehindFlag::AddTo(CLI::App& command) {
   command.add_flag("--allow-behind", is_given_,
                    "If all endpoints lag or lack keys, accept stale\n"
                    "or partial data and exit with 0");
-}
-
-absl::Status AllowBehindFlag::CheckNotGiven() const {
-  if (!is_given_) return absl::OkStatus();
-  return UsageError("--allow-behind is about a node, and --snapshot asks none");
 }
 
 absl::Status AskNodesForBackup(Client& client, const Session& session, IfBehind if_behind,

@@ -19,7 +19,7 @@ class App;
 
 namespace slipstream::cli {
 
-// The flag --allow-behind. Not thread-safe.
+// The flag --allow-behind of a command that makes a snapshot. Not thread-safe.
 class AllowBehindFlag {
  public:
   // This object must outlive the command line.
@@ -27,8 +27,6 @@ class AllowBehindFlag {
   node::IfBehind value() const {
     return is_given_ ? node::IfBehind::kAllow : node::IfBehind::kRefuse;
   }
-  // For a command that reads a snapshot: a usage error if the flag is given.
-  absl::Status CheckNotGiven() const;
 
  private:
   bool is_given_ = false;
@@ -45,8 +43,8 @@ using AskForBackup = absl::FunctionRef<absl::Status(node::IfBehind if_behind)>;
 absl::Status AskNodesForBackup(Client& client, const Session& session, node::IfBehind if_behind,
                                AskForBackup ask);
 
-// The same for a backup by calls that no node refuses, as an export is: moves `client` to a node
-// whose status has no problem, and returns that status.
+// The same for a backup by calls that a removed node answers too, as an export is: moves `client`
+// to a node whose status has no problem, and returns that status.
 absl::StatusOr<v1::StatusResponse> MoveToNodeForBackup(Client& client, const Session& session,
                                                        node::IfBehind if_behind);
 

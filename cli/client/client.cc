@@ -63,9 +63,37 @@ class Client::Connection : public NodeCursor {
   using NodeCursor::NodeCursor;
 
   bool is_retrying = false;  // Client::Retry is under way.
+  std::string lack;          // The gravest of the answers that were admitted; empty if none.
+  bool lacks_keys = false;   // As its keys_missing.
 
   Effect write_effect() {
     return consistency().level() == v1::LEVEL_UNSPECIFIED ? Effect::kWrite : Effect::kWriteAtLevel;
+  }
+
+  // Notes what `response` lacks. An error if `request` does not allow that.
+  template <typename Request, typename Response>
+  absl::Status Admit([[maybe_unused]] const Request& request,
+                     [[maybe_unused]] const Response& response) {
+    if constexpr (requires { request.allow_behind() && response.has_incomplete(); }) {
+      if (!response.has_incomplete()) return absl::OkStatus();
+      if (!request.allow_behind()) return LackError(endpoint(), response.incomplete());
+      if (!lacks_keys) lack = DescribeLack(endpoint(), response.incomplete());
+      lacks_keys = lacks_keys || response.incomplete().keys_missing();
+    }
+    return absl::OkStatus();
+  }
+
+  // Returns the `status` of a Request, and in it names --allow-behind if that would help.
+  template <typename Request>
+  absl::Status WithHint(const absl::Status& status) {
+    if constexpr (requires(Request request) { request.allow_behind(); }) {
+      // A stale node refuses a level whatever the flag says.
+      const bool is_of_level =
+          consistency().level() > v1::LEVEL_ONE && IsRefusalOfConsistency(status);
+      if (consistency().behind() == Behind::kFlagOffered && IsRefusalOfLack(status) && !is_of_level)
+        return WithAllowBehindHint(status);
+    }
+    return status;
   }
 
   // Makes one unary call: `method` of the stub that `stub` returns.
@@ -77,6 +105,8 @@ class Client::Connection : public NodeCursor {
     while (true) {
       absl::StatusOr<Response> response =
           Call(method, (this->*stub)(), request, {endpoint(), timeout, effect});
+      const absl::Status admitted = response.ok() ? Admit(request, *response) : absl::OkStatus();
+      if (!admitted.ok()) response = admitted;
       // A caller with a deadline of its own has no time for a second silence.
       if (IsSilence(response.status()) && (is_retrying || timeout < call_timeout()))
         return response;
@@ -91,6 +121,7 @@ class Client::Connection : public NodeCursor {
     absl::StatusOr<Response> response =
         Ask(&Connection::kv, method, consistency().Attach(request), Effect::kNone, timeout);
     SLIP_RETURN_IF_ERROR(Keep(response.ok() ? response->token() : TokenOf(response.status())));
+    SLIP_RETURN_IF_ERROR(WithHint<Request>(response.status()));
     return response;
   }
 
@@ -102,8 +133,9 @@ class Client::Connection : public NodeCursor {
         Ask(&Connection::kv, method, consistency().Attach(request), effect, call_timeout());
     if (const absl::Status& status = response.status(); !status.ok()) {
       if (absl::IsNotFound(status)) SLIP_RETURN_IF_ERROR(Keep(TokenOf(status)));
-      if (!IsRefusalOfConsistency(status)) return WithHowToSettle(status);
-      return WithMessage(status, absl::StrCat(status.message(), "; nothing was written"));
+      if (!IsRefusalOfConsistency(status)) return WithHint<Request>(WithHowToSettle(status));
+      return WithHint<Request>(
+          WithMessage(status, absl::StrCat(status.message(), "; nothing was written")));
     }
     // Behind one address, the node that was asked first need not be the one that answers.
     if (consistency().is_binding() && response->level() == v1::LEVEL_UNSPECIFIED) {
@@ -167,17 +199,23 @@ class Client::Connection : public NodeCursor {
 
   // Hands the items of a listing to `take`, from one node after the other.
   template <typename Request, typename Response>
-  absl::Status ReadListing(StartStream<Request, Response> start, Request request, TakeItems take,
-                           Completeness& completeness) {
+  absl::Status ReadListing(StartStream<Request, Response> start, Request request, TakeItems take) {
     absl::Status taken;
+    std::string round_at = request.page_token();  // When the first endpoint was last asked.
     while (true) {
       const std::string begun_at = request.page_token();
-      const absl::Status status = ReadItems(
-          start, request, completeness, [&](const Items& items) { return taken = take(items); });
+      const absl::Status status =
+          ReadItems(start, request, [&](const Items& items) { return taken = take(items); });
       // An error of `take` is no node's.
       if (status.ok() || !taken.ok()) return status;
-      if (completeness.Retries(endpoint(), status, [this] { return MoveOn(); })) continue;
       if (Leave(status, Effect::kNone)) continue;
+      if (IsRefusalOfLack(status)) {
+        // An endpoint that has lacked an earlier key may have the rest.
+        const bool has_advanced =
+            std::exchange(round_at, request.page_token()) != request.page_token();
+        if (has_advanced && StartOver().ok()) continue;
+        return WithHint<Request>(status);
+      }
       // A node that is well gives up the call of a client that stands still, as in a pager.
       const bool is_lost = IsTransient(status) && !IsSilence(status);
       if (is_lost && request.page_token() != begun_at && Reconnect().ok()) continue;
@@ -188,15 +226,15 @@ class Client::Connection : public NodeCursor {
  private:
   // Hands the items that this node gives to `take`, and makes `request` ask for what is left.
   template <typename Request, typename Response>
-  absl::Status ReadItems(StartStream<Request, Response> start, Request& request,
-                         Completeness& completeness, TakeItems take) {
+  absl::Status ReadItems(StartStream<Request, Response> start, Request& request, TakeItems take) {
     const bool is_bounded = ItemsMaxOf(request) != 0;
     bool is_complete = false;
+    const Request sent = consistency().Attach(request);
     const absl::Status status = ReadStream(
-        start, consistency().Attach(request), Effect::kNone, Silence(call_timeout()),
+        start, sent, Effect::kNone, Silence(call_timeout()),
         [&](const Response& response) -> absl::Status {
           is_complete = false;
-          SLIP_RETURN_IF_ERROR(completeness.AdmitPage(endpoint(), response));
+          SLIP_RETURN_IF_ERROR(Admit(sent, response));
           SLIP_RETURN_IF_ERROR(Keep(response.token()));
           SLIP_RETURN_IF_ERROR(take(response.items()));
           request.set_page_token(response.next_page_token());
@@ -271,6 +309,19 @@ void Client::SetTimeout(absl::Duration timeout) { connection_->set_call_timeout(
 const std::string& Client::endpoint() const { return connection_->endpoint(); }
 bool Client::is_limited() const { return connection_->is_limited(); }
 
+void Client::SetBehind(Behind behind) { connection_->consistency().set_behind(behind); }
+Behind Client::behind() const { return connection_->consistency().behind(); }
+
+std::string Client::TakeLack() {
+  connection_->lacks_keys = false;
+  return std::exchange(connection_->lack, "");
+}
+
+void Client::WarnOfLack(std::ostream& error) {
+  if (const std::string lack = TakeLack(); !lack.empty())
+    error << "slipctl: warning: " << lack << "\n";
+}
+
 v1::Level Client::level() const { return connection_->consistency().level(); }
 
 absl::StatusOr<v1::GetResponse> Client::Get(absl::string_view key) {
@@ -305,9 +356,8 @@ absl::StatusOr<v1::TouchResponse> Client::Touch(const v1::TouchRequest& request)
   return connection_->Write(&v1::KvService::Stub::Touch, request);
 }
 
-absl::StatusOr<v1::CountResponse> Client::Count(const v1::KeyRange& range, absl::Duration timeout) {
-  v1::CountRequest request;
-  *request.mutable_range() = range;
+absl::StatusOr<v1::CountResponse> Client::Count(const v1::CountRequest& request,
+                                                absl::Duration timeout) {
   return connection_->Read(&v1::KvService::Stub::Count, request, timeout);
 }
 
@@ -389,25 +439,24 @@ absl::StatusOr<v1::ProveResponse> Client::Prove(absl::string_view key) {
   return connection_->AskAdmin(&v1::AdminService::Stub::Prove, request);
 }
 
-absl::Status Client::Scan(const v1::ScanRequest& request, TakeItems take,
-                          Completeness& completeness) {
-  return connection_->ReadListing(&v1::KvService::Stub::AsyncScan, request, take, completeness);
+absl::Status Client::Scan(const v1::ScanRequest& request, TakeItems take) {
+  return connection_->ReadListing(&v1::KvService::Stub::AsyncScan, request, take);
 }
 
-absl::Status Client::List(const v1::ListRequest& request, TakeItems take,
-                          Completeness& completeness) {
-  return connection_->ReadListing(&v1::KvService::Stub::AsyncList, request, take, completeness);
+absl::Status Client::List(const v1::ListRequest& request, TakeItems take) {
+  return connection_->ReadListing(&v1::KvService::Stub::AsyncList, request, take);
 }
 
 absl::StatusOr<v1::ScanResponse> Client::ScanPage(const v1::ScanRequest& request) {
+  const v1::ScanRequest sent = connection_->consistency().Attach(request);
   v1::ScanResponse page;
-  const auto add = [&page](const v1::ScanResponse& response) {
+  const auto add = [&](const v1::ScanResponse& response) {
     page.MergeFrom(response);
     page.set_next_page_token(response.next_page_token());  // Also an empty one.
-    return absl::OkStatus();
+    return connection_->Admit(sent, response);
   };
-  SLIP_RETURN_IF_ERROR(connection_->ReadStream(&v1::KvService::Stub::AsyncScan, request,
-                                               Effect::kNone, connection_->call_timeout(), add));
+  SLIP_RETURN_IF_ERROR(connection_->WithHint<v1::ScanRequest>(connection_->ReadStream(
+      &v1::KvService::Stub::AsyncScan, sent, Effect::kNone, connection_->call_timeout(), add)));
   return page;
 }
 
@@ -428,7 +477,7 @@ absl::Status Client::Watch(const v1::WatchRequest& request,
 
 absl::Status Client::DeleteRange(const v1::KeyRange& range,
                                  absl::FunctionRef<absl::Status(uint64_t deleted_count)> take) {
-  v1::DeleteRangeRequest request;
+  v1::DeleteRangeRequest request = connection_->consistency().Attach(v1::DeleteRangeRequest());
   *request.mutable_range() = range;
   // Without a level, the caller says how far it came.
   const Effect effect =
@@ -436,15 +485,21 @@ absl::Status Client::DeleteRange(const v1::KeyRange& range,
   uint64_t earlier_count = 0;  // Of the nodes that have failed.
   while (true) {
     uint64_t count = 0;
+    absl::Status admitted;
     // No version settles a range: its deletes may all last while keys are left.
-    const absl::Status status = connection_->ReadStream(
-        &v1::KvService::Stub::AsyncDeleteRange, connection_->consistency().Attach(request), effect,
-        connection_->Silence(connection_->call_timeout()),
-        [&](const v1::DeleteRangeResponse& response) -> absl::Status {
-          SLIP_RETURN_IF_ERROR(connection_->Keep(response.token()));
-          count = response.deleted_count();
-          return take(earlier_count + count);
-        });
+    absl::Status status =
+        connection_->ReadStream(&v1::KvService::Stub::AsyncDeleteRange, request, effect,
+                                connection_->Silence(connection_->call_timeout()),
+                                [&](const v1::DeleteRangeResponse& response) -> absl::Status {
+                                  SLIP_RETURN_IF_ERROR(connection_->Keep(response.token()));
+                                  admitted = connection_->Admit(request, response);
+                                  count = response.deleted_count();
+                                  return take(earlier_count + count);
+                                });
+    if (status.ok() && !admitted.ok()) {
+      status = base::WithReason(absl::DeadlineExceededError(admitted.message()),
+                                gossip::kReasonOutcomeUnknown);
+    }
     if (!connection_->Leave(status, Effect::kNone)) return status;
     earlier_count += count;
   }

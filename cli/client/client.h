@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <ostream>
 #include <string>
 #include <utility>
 
@@ -15,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "cli/client/completeness.h"
+#include "cli/client/behind.h"
 #include "cli/client/consistency.h"
 #include "cli/terminal/session.h"
 #include "google/protobuf/repeated_ptr_field.h"
@@ -49,7 +50,10 @@ struct TimeLimit {
 //
 // Calls about keys carry the client's level and token. If these are binding, a node that cannot
 // meet them now is left like one that leaves. The token of an answer is saved before the caller
-// sees the answer; that of a pipeline at its end. Errors of writes: outcome.h. Not thread-safe.
+// sees the answer; that of a pipeline at its end. Errors of writes: outcome.h.
+//
+// No answer lacks keys, unless the client or the request allows a node that is behind. TakeLack
+// then tells of it. Not thread-safe.
 class Client {
  public:
   using Items = google::protobuf::RepeatedPtrField<v1::ScanResponse::Item>;
@@ -91,6 +95,12 @@ class Client {
   absl::StatusOr<bool> Renew();
 
   void SetTimeout(absl::Duration timeout);
+  void SetBehind(Behind behind);
+  Behind behind() const;
+  // Returns what the answers have lacked since it was last called, in words; empty if nothing.
+  std::string TakeLack();
+  // Says that on `error`.
+  void WarnOfLack(std::ostream& error);
 
   // The endpoint that is asked.
   const std::string& endpoint() const;
@@ -112,7 +122,7 @@ class Client {
   absl::StatusOr<v1::TouchResponse> Touch(const v1::TouchRequest& request);
   // Waits for at most `timeout`, not the client's: without a whole index of keys, a node reads all
   // of them.
-  absl::StatusOr<v1::CountResponse> Count(const v1::KeyRange& range, absl::Duration timeout);
+  absl::StatusOr<v1::CountResponse> Count(const v1::CountRequest& request, absl::Duration timeout);
   // Waits for at most `timeout`, not the client's. Level and token are those of `request`. No
   // other node is asked.
   absl::StatusOr<v1::WaitResponse> Wait(const v1::WaitRequest& request, absl::Duration timeout);
@@ -149,17 +159,10 @@ class Client {
   absl::StatusOr<v1::SaveSnapshotResponse> SaveSnapshot(const v1::SaveSnapshotRequest& request,
                                                         absl::Duration timeout);
 
-  // These two hand the items of the listing to `take`. When the node leaves in the middle, the next
-  // one goes on behind the last item. It also goes on elsewhere when `completeness` asks for that,
-  // which then knows what the items lack.
-  absl::Status Scan(const v1::ScanRequest& request, TakeItems take, Completeness& completeness);
-  absl::Status List(const v1::ListRequest& request, TakeItems take, Completeness& completeness);
-  // The same, but it ends as Completeness::Check does.
-  absl::Status List(const v1::ListRequest& request, TakeItems take) {
-    Completeness completeness;
-    const absl::Status status = List(request, take, completeness);
-    return status.ok() ? completeness.Check() : status;
-  }
+  // These two hand the items of the listing to `take`. When the node leaves or refuses in the
+  // middle, the next one goes on behind the last item.
+  absl::Status Scan(const v1::ScanRequest& request, TakeItems take);
+  absl::Status List(const v1::ListRequest& request, TakeItems take);
 
   // Returns all responses to `request`, which has a page_size, as one. No other node goes on.
   absl::StatusOr<v1::ScanResponse> ScanPage(const v1::ScanRequest& request);

@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "cli/client/behind.h"
 #include "gossip/marks/token.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -26,10 +27,16 @@ class Consistency {
   // Whether a node that ignores levels and tokens would break them.
   bool is_binding() const { return level_ > v1::LEVEL_ONE || !token_path_.empty(); }
 
-  // Returns `request` with the token, and with the level if it has a field for one.
+  Behind behind() const { return behind_; }
+  void set_behind(Behind behind) { behind_ = behind; }
+
+  // Returns `request` with the token, and with the level and `allow_behind` if it has those fields.
   template <typename Request>
   Request Attach(Request request) const {
     if constexpr (requires { request.set_level(level_); }) request.set_level(level_);
+    if constexpr (requires { request.allow_behind(); }) {
+      if (behind_ == Behind::kAllowed) request.set_allow_behind(true);
+    }
     request.set_token(given_);
     return request;
   }
@@ -41,6 +48,7 @@ class Consistency {
 
  private:
   v1::Level level_ = v1::LEVEL_UNSPECIFIED;
+  Behind behind_ = Behind::kRefused;
   std::string token_path_;
   std::string given_;
   std::string saved_;

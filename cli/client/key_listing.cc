@@ -1,5 +1,6 @@
 #include "cli/client/key_listing.h"
 
+#include "absl/time/time.h"
 #include "base/check.h"
 #include "base/status_macros.h"
 #include "cli/client/classify.h"
@@ -24,27 +25,14 @@ absl::Status PreferCurrentNode(Client& client, const Nodes& nodes) {
   return absl::OkStatus();
 }
 
-absl::Status ScanKeys(const v1::ListRequest& request, Client& client, Completeness& completeness,
-                      Client::TakeItems take) {
+absl::Status ScanKeys(const v1::ListRequest& request, Client& client, Client::TakeItems take) {
   const v1::KeyRange& range = request.range();
   SLIP_CHECK(range.from().empty() && range.to().empty() && !request.reverse());
   v1::ScanRequest scan;
   scan.set_prefix(range.prefix());
   scan.set_page_size(request.limit());
   scan.set_keys_only(request.detail() != v1::LIST_DETAIL_VALUES);
-  return client.Scan(scan, take, completeness);
-}
-
-absl::StatusOr<uint64_t> CountKeys(const v1::KeyRange& range, absl::Duration timeout,
-                                   Client& client, Completeness& completeness) {
-  absl::Status status;
-  do {
-    const absl::StatusOr<v1::CountResponse> response = client.Count(range, timeout);
-    status = response.ok() ? completeness.Admit(client.endpoint(), response->incomplete())
-                           : response.status();
-    if (status.ok()) return response->count();
-  } while (completeness.Retries(client.endpoint(), status, [&] { return client.MoveOn(); }));
-  return status;
+  return client.Scan(scan, take);
 }
 
 }  // namespace slipstream::cli

@@ -1,30 +1,21 @@
-// Keys of a range, listed or counted, and the node to ask for them.
+// The keys of a range, and the node to ask for them.
 #ifndef SLIPSTREAM_CLI_CLIENT_KEY_LISTING_H_
 #define SLIPSTREAM_CLI_CLIENT_KEY_LISTING_H_
 
-#include <cstdint>
-
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
-#include "absl/time/time.h"
 #include "cli/client/client.h"
 #include "slipstream/v1/kv.pb.h"
 
 namespace slipstream::cli {
 
-// For a command that covers a range, and names no level. A node that has just woken, or is cut off,
-// cannot tell that it lacks keys. So this moves `client` to the first endpoint that soon has all
-// that a majority has. If none has, it comes back to the first. Errors as Client::MoveOn.
+// For a command that covers a range, and names no level. A node that is cut off cannot tell that it
+// lacks keys. So this moves `client` to the first endpoint that soon has all that a majority has.
+// If none has, it comes back to the first. Errors as Client::MoveOn.
 absl::Status PreferCurrentNode(Client& client, const Nodes& nodes);
 
 // As Client::List, but in the order of SHA-256(key). `request` has no bounds, and is not for the
 // reverse.
-absl::Status ScanKeys(const v1::ListRequest& request, Client& client, Completeness& completeness,
-                      Client::TakeItems take);
-
-// Returns how many keys `range` has. Bears with a silence of `timeout`.
-absl::StatusOr<uint64_t> CountKeys(const v1::KeyRange& range, absl::Duration timeout,
-                                   Client& client, Completeness& completeness);
+absl::Status ScanKeys(const v1::ListRequest& request, Client& client, Client::TakeItems take);
 
 }  // namespace slipstream::cli
 

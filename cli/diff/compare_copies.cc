@@ -67,11 +67,20 @@ class NodeKeys {
   // Sets `side` of each difference to what the node has now.
   absl::Status Read(std::optional<KeyState> Difference::*side,
                     std::vector<Difference>& differences) {
+    size_t keys_max = kReadKeysMax;
     for (size_t next = 0; next < differences.size();) {
       v1::MultiGetRequest request;
-      const size_t end = std::min(next + kReadKeysMax, differences.size());
+      const size_t end = std::min(next + keys_max, differences.size());
       for (size_t i = next; i < end; ++i) request.add_keys(differences[i].key);
-      SLIP_ASSIGN_OR_RETURN(const v1::MultiGetResponse response, client_.MultiGet(request));
+      absl::StatusOr<v1::MultiGetResponse> answer = client_.MultiGet(request);
+      // A damaged key fails the whole call. It is found by halving, and is absent as in the scan.
+      if (absl::IsDataLoss(answer.status()) && client_.behind() == Behind::kAllowed) {
+        keys_max = (end - next) / 2;
+        if (keys_max > 0) continue;
+        answer.emplace().add_items();
+      }
+      keys_max = kReadKeysMax;
+      SLIP_ASSIGN_OR_RETURN(const v1::MultiGetResponse response, std::move(answer));
       if (response.items().empty() || response.items_size() > request.keys_size()) {
         return absl::InternalError(absl::StrCat(client_.endpoint(), " answered ",
                                                 request.keys_size(), " keys with ",

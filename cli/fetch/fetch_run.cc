@@ -137,7 +137,7 @@ class FetchRun {
         is_cut_off = IsCutOff(client);
       }
       const absl::Status admitted = choice.Admit(client.endpoint(), AskIncomplete(client));
-      if (choice.Retries(client.endpoint(), admitted, [&] { return client.MoveOn(); })) continue;
+      if (choice.MovesOn([&] { return client.MoveOn(); })) continue;
       if (admitted.ok() && is_cut_off) {
         session_.error << "slipctl: warning: " << client.endpoint()
                        << " reaches none of its peers, and may lack their latest writes\n";

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "cli/client/completeness.h"
 #include "cli/fetch/backup_directory.h"
+#include "cli/fetch/completeness.h"
 #include "cli/terminal/session.h"
 #include "node/backup/if_behind.h"
 #include "node/backup/snapshot_info.h"

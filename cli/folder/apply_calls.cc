@@ -23,9 +23,11 @@ constexpr size_t kApplyBatchBytes = 256 << 10;
 constexpr size_t kApplyBatchFilesMax = 1000;
 constexpr size_t kSizeProbesMax = 10;
 
-absl::StatusOr<std::unique_ptr<Client>> ConnectForApply(v1::Level level, const Nodes& nodes,
+absl::StatusOr<std::unique_ptr<Client>> ConnectForApply(v1::Level level, Behind behind,
+                                                        const Nodes& nodes,
                                                         absl::Duration timeout) {
   SLIP_ASSIGN_OR_RETURN(Consistency consistency, Consistency::Open(level, /*token_path=*/""));
+  consistency.set_behind(behind);
   return Client::Connect(nodes, timeout, std::move(consistency));
 }
 
@@ -46,11 +48,11 @@ absl::Span<const std::string> TakeBatch(absl::Span<const std::string>& paths, co
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<ApplyCalls>> ApplyCalls::Connect(std::string prefix,
+absl::StatusOr<std::unique_ptr<ApplyCalls>> ApplyCalls::Connect(std::string prefix, Behind behind,
                                                                 Session* session) {
   SLIP_ASSIGN_OR_RETURN(
       std::unique_ptr<Client> client,
-      ConnectForApply(v1::LEVEL_QUORUM, session->nodes, FirstCallTimeout(*session)));
+      ConnectForApply(v1::LEVEL_QUORUM, behind, session->nodes, FirstCallTimeout(*session)));
   return std::unique_ptr<ApplyCalls>(new ApplyCalls(std::move(prefix), std::move(client), session));
 }
 
@@ -71,9 +73,20 @@ void ApplyCalls::DoubleTimeout() {
 
 absl::StatusOr<HeldKeys> ApplyCalls::Read() {
   SLIP_RETURN_IF_ERROR(CheckNoFolderAbove());
-  // A list has no level. For any digest, the node first catches up with a majority.
-  SLIP_RETURN_IF_ERROR(client_->RootOfPrefix(prefix_ + kManifestPath, call_timeout_).status());
-  const std::string caught_up = client_->endpoint();
+  std::string caught_up;
+  for (size_t left = session_.nodes.endpoints.size(); left > 0; --left) {
+    // A list has no level. For any digest, the node first catches up with a majority.
+    SLIP_RETURN_IF_ERROR(client_->RootOfPrefix(prefix_ + kManifestPath, call_timeout_).status());
+    caught_up = client_->endpoint();
+    SLIP_ASSIGN_OR_RETURN(HeldKeys held, List());
+    if (client_->endpoint() != caught_up) continue;
+    client_->WarnOfLack(session_.error);
+    return held;
+  }
+  return absl::UnavailableError(caught_up + " has left");
+}
+
+absl::StatusOr<HeldKeys> ApplyCalls::List() {
   v1::ListRequest request;
   request.mutable_range()->set_prefix(prefix_);
   HeldKeys held;
@@ -81,11 +94,7 @@ absl::StatusOr<HeldKeys> ApplyCalls::Read() {
     for (const auto& item : items) SLIP_RETURN_IF_ERROR(held.Add(prefix_, item));
     return CheckInterrupt();
   };
-  Completeness completeness;
-  SLIP_RETURN_IF_ERROR(client_->List(request, take, completeness));
-  if (client_->endpoint() != caught_up) return absl::UnavailableError(caught_up + " has left");
-  // A file whose key is missing is written anew, which heals it.
-  SLIP_RETURN_IF_ERROR(completeness.Conclude(node::IfBehind::kAllow, session_.error));
+  SLIP_RETURN_IF_ERROR(client_->List(request, take));
   return held;
 }
 
@@ -133,7 +142,7 @@ absl::Status ApplyCalls::CheckSizes(const ApplyPlan& plan, const std::string& ma
 absl::Status ApplyCalls::TakeTurn() {
   if (!turn_.has_value()) {
     SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Client> serial,
-                          ConnectForApply(v1::LEVEL_SERIAL, session_.nodes,
+                          ConnectForApply(v1::LEVEL_SERIAL, client_->behind(), session_.nodes,
                                           std::min(session_.timeout, kSerialTimeout)));
     turn_.emplace(prefix_ + kLockPath, std::move(serial), &session_);
   }

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "cli/client/behind.h"
 #include "cli/client/client.h"
 #include "cli/folder/apply_plan.h"
 #include "cli/folder/turn.h"
@@ -22,13 +23,15 @@ namespace slipstream::cli {
 class ApplyCalls {
  public:
   // `session` must outlive the result.
-  static absl::StatusOr<std::unique_ptr<ApplyCalls>> Connect(std::string prefix, Session* session);
+  static absl::StatusOr<std::unique_ptr<ApplyCalls>> Connect(std::string prefix, Behind behind,
+                                                             Session* session);
 
   // As Client::Retry, for the session's timeout.
   absl::Status Retry(absl::FunctionRef<absl::Status()> attempt);
   void DoubleTimeout();
 
-  // Returns the keys as a majority has them.
+  // Returns the keys as a majority has them. If that is allowed, it leaves damaged ones out with a
+  // warning. Their files are then written anew, which heals them.
   absl::StatusOr<HeldKeys> Read();
 
   // Names the files of `plan`, and the manifest, if the node would refuse their size.
@@ -48,6 +51,7 @@ class ApplyCalls {
 
   ApplyCalls(std::string prefix, std::unique_ptr<Client> client, Session* session);
 
+  absl::StatusOr<HeldKeys> List();
   absl::Status CheckNoFolderAbove();
   absl::Status CheckInterrupt() const;
   absl::Status WriteFiles(Paths paths, const Files& files);

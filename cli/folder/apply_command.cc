@@ -53,6 +53,8 @@ void ApplyCommand::Register(CommandLine& line) {
   apply.add_flag("--allow-private", options_.allows_private,
                  "Let all files become private at once");
   apply.add_flag("--allow-empty", options_.allows_empty, "Accept a folder without files");
+  apply.add_flag("--allow-behind", options_.allows_behind,
+                 "Write files anew whose keys are damaged");
   apply.add_option("--message", options_.message, "Message to record in the manifest")
       ->type_name("TEXT")
       ->check(base::WhyNoValue);

@@ -15,6 +15,7 @@
 #include "absl/time/clock.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "cli/client/behind.h"
 #include "cli/client/classify.h"
 #include "cli/client/outcome.h"
 #include "cli/folder/apply_calls.h"
@@ -53,7 +54,9 @@ class ApplyRun {
 
   absl::Status Run() {
     SLIP_ASSIGN_OR_RETURN(who_, WhoApplies(session_.nodes));
-    SLIP_ASSIGN_OR_RETURN(calls_, ApplyCalls::Connect(options_.prefix, &session_));
+    SLIP_ASSIGN_OR_RETURN(
+        calls_,
+        ApplyCalls::Connect(options_.prefix, BehindOfFlag(options_.allows_behind), &session_));
     if (options_.waits && calls_->is_limited())
       return UsageError("--wait asks for the edges, which a limited certificate may not do");
     if (options_.is_dry_run || options_.consent == Consent::kAsked) {

@@ -22,6 +22,7 @@ struct ApplyOptions {
   bool allows_empty = false;
   bool allows_readable = false;
   bool allows_private = false;
+  bool allows_behind = false;
   bool is_dry_run = false;
   bool waits = false;  // For the edges.
   bool waits_for_hosts = false;

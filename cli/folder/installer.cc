@@ -213,10 +213,9 @@ absl::StatusOr<Manifest> Installer::FindVersion(const SyncedKeys& keys) const {
   const std::string digest = DigestOf(keys.files);
   const absl::Status fit =
       RefuseFaults(absl::StrCat("keys of ", prefix, " cannot be files"), FaultsOfKeys(keys.files));
-  // Only a manifest can show that the damaged keys are none of the folder's.
-  if (!keys.damage.empty() && (options_.ignores_manifest ||
-                               ParseManifest(keys.manifest).value_or(Manifest()).digest != digest))
-    return absl::UnavailableError(keys.damage);
+  // Only a manifest can show that the missing keys are none of the folder's.
+  if (!keys.lack.empty() && ParseManifest(keys.manifest).value_or(Manifest()).digest != digest)
+    return absl::UnavailableError(keys.lack);
   if (options_.ignores_manifest) {
     SLIP_RETURN_IF_ERROR(fit);
     return Manifest{.file_count = keys.files.size(), .digest = digest, .modes = options_.modes};

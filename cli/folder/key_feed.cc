@@ -30,10 +30,10 @@ absl::StatusOr<bool> SyncedKeys::Set(const std::string& prefix, absl::string_vie
   return before.empty() || before.mapped() != files.at(path);
 }
 
-absl::StatusOr<std::unique_ptr<KeyFeed>> KeyFeed::Open(std::string prefix) {
+absl::StatusOr<std::unique_ptr<KeyFeed>> KeyFeed::Open(std::string prefix, Behind behind) {
   const int bell = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   if (bell < 0) return absl::UnknownError(absl::StrCat("eventfd: ", std::strerror(errno)));
-  return std::unique_ptr<KeyFeed>(new KeyFeed(std::move(prefix), bell));
+  return std::unique_ptr<KeyFeed>(new KeyFeed(std::move(prefix), behind, bell));
 }
 
 KeyFeed::~KeyFeed() { ::close(bell_); }
@@ -45,10 +45,9 @@ absl::Status KeyFeed::Take(const v1::WatchResponse& response) {
     is_complete_ = false;
   }
   bool has_changed = !is_complete_ && response.current();
-  const std::string damage = response.incomplete().cause() == v1::Incomplete::CAUSE_DAMAGE
-                                 ? "keys are missing; " + Escape(response.incomplete().message())
-                                 : "";
-  has_changed = std::exchange(keys_.damage, damage) != damage || has_changed;
+  const std::string lack =
+      response.has_incomplete() ? DescribeLack("the node", response.incomplete()) : "";
+  has_changed = std::exchange(keys_.lack, lack) != lack || has_changed;
   for (const auto& event : response.events()) {
     const absl::StatusOr<bool> is_new =
         keys_.Set(prefix_, event.key(), event.deleted() ? nullptr : &event.value());
@@ -77,6 +76,7 @@ KeyFeed::News KeyFeed::Await(absl::Duration deadline) {
 
 absl::StatusOr<SyncedKeys> KeyFeed::Read() {
   absl::MutexLock lock(&mutex_);
+  if (!keys_.lack.empty() && behind_ != Behind::kAllowed) return absl::UnavailableError(keys_.lack);
   if (is_complete_) return keys_;
   return absl::UnavailableError(
       absl::StrCat("no node has sent all keys of ", Quote(prefix_), " yet"));

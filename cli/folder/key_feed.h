@@ -14,6 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
+#include "cli/client/behind.h"
 #include "cli/folder/folder.h"
 #include "slipstream/v1/kv.pb.h"
 
@@ -29,7 +30,7 @@ struct SyncedKeys {
   Files files;
   std::string manifest;  // Empty if there is none.
   uint64_t bytes = 0;
-  std::string damage;  // Says that the node has left damaged keys out; empty if it has not.
+  std::string lack;  // Says that the node may lack keys; empty if it lacks none.
 };
 
 // Thread-safe.
@@ -37,7 +38,7 @@ class KeyFeed {
  public:
   enum class News { kNone, kChange, kEnd };
 
-  static absl::StatusOr<std::unique_ptr<KeyFeed>> Open(std::string prefix);
+  static absl::StatusOr<std::unique_ptr<KeyFeed>> Open(std::string prefix, Behind behind);
   ~KeyFeed();
 
   // These two are for the watch, which begins with the present state.
@@ -47,13 +48,16 @@ class KeyFeed {
   // Returns what has happened since the last call. Waits for something until `deadline` on the boot
   // clock at most.
   News Await(absl::Duration deadline) ABSL_LOCKS_EXCLUDED(mutex_);
-  // UNAVAILABLE until the watch has had all keys.
+  // UNAVAILABLE until the watch has had all keys, and while its node may lack some, unless that is
+  // allowed.
   absl::StatusOr<SyncedKeys> Read() ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
-  KeyFeed(std::string prefix, int bell) : prefix_(std::move(prefix)), bell_(bell) {}
+  KeyFeed(std::string prefix, Behind behind, int bell)
+      : prefix_(std::move(prefix)), behind_(behind), bell_(bell) {}
 
   const std::string prefix_;
+  const Behind behind_;
   const int bell_;  // An eventfd, which counts the news.
   absl::Mutex mutex_;
   SyncedKeys keys_ ABSL_GUARDED_BY(mutex_);

@@ -4,6 +4,7 @@
 
 #include "base/arguments.h"
 #include "base/status_macros.h"
+#include "cli/client/behind.h"
 #include "cli/folder/sync_run.h"
 #include "cli/terminal/duration.h"
 #include "cli/terminal/exit_code.h"
@@ -20,6 +21,8 @@ absl::StatusOr<SyncOptions> SyncCommand::ParseOptions() const {
     if (quiet_time_text_.empty() && mode_text_.empty()) return options;
     return UsageError("--quiet-time and --mode go with --no-manifest");
   }
+  if (options.allows_behind)
+    return UsageError("--allow-behind needs a manifest, or a missing key would delete its file");
   SLIP_ASSIGN_OR_RETURN(
       options.quiet_time,
       ParseDurationFlag("--quiet-time", quiet_time_text_.empty() ? "2s" : quiet_time_text_));
@@ -74,6 +77,7 @@ void SyncCommand::Register(CommandLine& line) {
   sync.add_flag("--allow-empty", options_.allows_empty, "Accept a version without files");
   sync.add_flag("--allow-outside-links", options_.allows_outside_links,
                 "Accept symlinks that point outside DIR");
+  sync.add_flag("--allow-behind", options_.allows_behind, kAllowBehindHelp);
   sync.add_flag("--switch-prefix", options_.switches_prefix, "Replace the files of another prefix");
   sync.add_flag("--no-namespace", options_.shuns_namespace,
                 "Let --check see the old folder at DIR");

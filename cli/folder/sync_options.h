@@ -18,6 +18,7 @@ struct SyncOptions {
   bool is_once = false;
   bool allows_empty = false;
   bool allows_outside_links = false;
+  bool allows_behind = false;
   bool switches_prefix = false;
   bool shuns_namespace = false;
   // Then the keys are a version once they were quiet for so long, and get these modes.

@@ -13,6 +13,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "base/status_macros.h"
+#include "cli/client/behind.h"
 #include "cli/client/classify.h"
 #include "cli/client/client.h"
 #include "cli/client/outcome.h"
@@ -42,20 +43,11 @@ constexpr absl::Duration kCommandPauseMin = absl::Seconds(1);
 constexpr absl::Duration kCommandPauseMax = absl::Seconds(30);
 constexpr absl::Duration kConnectPause = absl::Seconds(1);
 
-// Without a manifest, a damaged key that is left out looks like a delete. So this is UNAVAILABLE
-// while the node has one.
-absl::Status CheckUndamaged(const std::string& prefix, const Session& session, Client& client) {
-  const absl::StatusOr<Client::PrefixRoot> root = client.RootOfPrefix(prefix, session.timeout);
-  if (!root.ok() || !root->has_damage) return root.status();
-  return absl::UnavailableError(absl::StrCat(
-      client.endpoint(), " has a damaged key that may be of this prefix; slipctl status names it"));
-}
-
 // Installs what a feed brings. Its times are of the boot clock. Not thread-safe.
 class Keeper {
  public:
-  Keeper(const SyncOptions* options, const Session* session, KeyFeed* feed, Installer* installer)
-      : options_(*options), session_(*session), feed_(*feed), installer_(*installer) {}
+  Keeper(const SyncOptions* options, KeyFeed* feed, Installer* installer)
+      : options_(*options), feed_(*feed), installer_(*installer) {}
 
   // Returns at the end of the feed.
   void Run() {
@@ -76,16 +68,8 @@ class Keeper {
       Tell(absl::StrCat("the keys are never quiet for ", DescribeDuration(options_.quiet_time)));
   }
 
-  absl::StatusOr<SyncedKeys> ReadKeys() {
-    if (options_.ignores_manifest) {
-      SLIP_ASSIGN_OR_RETURN(const auto client, Client::Connect(session_.nodes, session_.timeout));
-      SLIP_RETURN_IF_ERROR(CheckUndamaged(options_.prefix, session_, *client));
-    }
-    return feed_.Read();
-  }
-
   void Look() {
-    const absl::StatusOr<SyncedKeys> keys = ReadKeys();
+    const absl::StatusOr<SyncedKeys> keys = feed_.Read();
     const absl::Status status = keys.ok() ? installer_.Install(*keys) : keys.status();
     const bool is_decided = status.ok() || absl::IsFailedPrecondition(status);
     look_at_ = BootNow() + (is_decided ? kRecheckPause : kTroublePause);
@@ -136,7 +120,6 @@ class Keeper {
   }
 
   const SyncOptions& options_;
-  const Session& session_;
   KeyFeed& feed_;
   Installer& installer_;
   absl::Duration look_at_ = BootNow() + kTroublePause;
@@ -148,10 +131,11 @@ class Keeper {
 };
 
 // A host may start before its node, so this also waits for the first connection.
-absl::Status FeedFromWatch(const std::string& prefix, const Session& session, KeyFeed& feed,
+absl::Status FeedFromWatch(const SyncOptions& sync, const Session& session, KeyFeed& feed,
                            Installer& installer) {
   v1::WatchRequest request;
-  request.mutable_range()->set_prefix(prefix);
+  request.mutable_range()->set_prefix(sync.prefix);
+  request.set_allow_behind(sync.allows_behind);
   request.set_present(true);
   request.set_expiry(true);
   const WatchRun::Options options{
@@ -179,9 +163,8 @@ absl::StatusOr<SyncedKeys> ListSyncedKeys(const std::string& prefix, Client& cli
       SLIP_RETURN_IF_ERROR(keys.Set(prefix, item.key(), &item.value()).status());
     return absl::OkStatus();
   };
-  Completeness completeness;
-  SLIP_RETURN_IF_ERROR(client.List(request, take, completeness));
-  keys.damage = std::string(completeness.Check().message());
+  SLIP_RETURN_IF_ERROR(client.List(request, take));
+  keys.lack = client.TakeLack();
   return keys;
 }
 
@@ -204,13 +187,13 @@ absl::StatusOr<std::unique_ptr<Client>> ConnectToCurrentNode(const std::string& 
 absl::Status SyncOnce(const SyncOptions& options, const Session& session, Installer& installer) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Client> client,
                         ConnectToCurrentNode(options.prefix, session, installer));
+  if (!options.ignores_manifest) client->SetBehind(BehindOfFlag(options.allows_behind));
   std::optional<SyncedKeys> keys;
   const TimeLimit limit{node::SteadyNow() + session.timeout, session.timeout};
   absl::Status status = client->Retry(limit, [&]() -> absl::Status {
     SLIP_ASSIGN_OR_RETURN(keys, ListSyncedKeys(options.prefix, *client));
     if (options.ignores_manifest) {
       absl::SleepFor(options.quiet_time);
-      SLIP_RETURN_IF_ERROR(CheckUndamaged(options.prefix, session, *client));
       SLIP_ASSIGN_OR_RETURN(const SyncedKeys later, ListSyncedKeys(options.prefix, *client));
       if (later.files != keys->files) return absl::UnavailableError("the keys keep changing");
     }
@@ -219,6 +202,8 @@ absl::Status SyncOnce(const SyncOptions& options, const Session& session, Instal
   if (absl::IsDeadlineExceeded(status) && keys.has_value())
     status =
         WithMessage(status, absl::StrCat(status.message(), installer.DescribeDifference(*keys)));
+  if (status.ok() && keys.has_value() && !keys->lack.empty())
+    installer.Say("warning: " + keys->lack);
   if (installer.is_command_due()) status.Update(installer.RunCommand());
   if (!options.ignores_manifest && keys.has_value() && !keys->manifest.empty())
     installer.reporter().SendLast(*client);
@@ -233,10 +218,11 @@ absl::Status Sync(const SyncOptions& options, Session& session) {
   SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<Installer> installer,
                         Installer::Open(&options, &session));
   if (options.is_once) return SyncOnce(options, session, *installer);
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<KeyFeed> feed, KeyFeed::Open(options.prefix));
+  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<KeyFeed> feed,
+                        KeyFeed::Open(options.prefix, BehindOfFlag(options.allows_behind)));
   if (!options.ignores_manifest) installer->reporter().Start();
-  std::thread keeper([&] { Keeper(&options, &session, feed.get(), installer.get()).Run(); });
-  const absl::Status status = FeedFromWatch(options.prefix, session, *feed, *installer);
+  std::thread keeper([&] { Keeper(&options, feed.get(), installer.get()).Run(); });
+  const absl::Status status = FeedFromWatch(options, session, *feed, *installer);
   feed->End();
   keeper.join();
   return status;

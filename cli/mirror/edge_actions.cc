@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "cli/report/mirror_report.h"
 #include "cli/terminal/paint.h"
@@ -122,6 +123,13 @@ absl::StatusOr<ExitCode> ShowRootOfPrefix(const std::string& prefix, Session& se
                                                            : client->RootOfPrefix(prefix, timeout));
   const v1::RangeDigest& own = root.digest;
   const bool is_mirrored = !absl::IsNotFound(both.status());
+  if (root.has_damage && !is_mirrored) {
+    return base::WithReason(
+        absl::DataLossError(absl::StrCat(client->endpoint(),
+                                         " has a damaged key that may be of this prefix; slipctl "
+                                         "status names it")),
+        base::kReasonRecordDamaged);
+  }
   const bool agrees = both.ok() && both->hub().digest() == own.digest();
   std::string verdict =
       agrees ? DescribeAgreement(prefix, own) : Quote(prefix) + " differs from the hub";

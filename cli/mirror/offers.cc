@@ -77,9 +77,10 @@ absl::StatusOr<Offers> ReadOffers(Client& client) {
       SLIP_RETURN_IF_ERROR(listed);
       return offers;
     }
-    v1::KeyRange range;
+    v1::CountRequest count;
+    v1::KeyRange& range = *count.mutable_range();
     range.set_prefix(node::ReplacedAtHubPrefixOf(aside));
-    SLIP_ASSIGN_OR_RETURN(const v1::CountResponse counted, client.Count(range, kCountTimeout));
+    SLIP_ASSIGN_OR_RETURN(const v1::CountResponse counted, client.Count(count, kCountTimeout));
     offers.replaced_counts[aside] = counted.count();
     request.mutable_range()->set_from(storage::RangeOfPrefix(range.prefix()).end.value_or(""));
   }

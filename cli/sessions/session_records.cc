@@ -82,6 +82,7 @@ bool HasFurtherRecords(const v1::KeyRange& range, const std::string& endpoint,
     *request.mutable_range() = RecordRangeOf(record, range);
     request.set_detail(v1::LIST_DETAIL_KEYS);
     request.set_limit(1);
+    request.set_allow_behind(true);  // Any such record is reason enough for a warning.
     bool is_found = false;
     const auto note = [&is_found](const Client::Items& items) {
       is_found = is_found || !items.empty();

@@ -1,6 +1,7 @@
 #include "cli/watch/watch_run.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <utility>
 
@@ -8,11 +9,11 @@
 #include "absl/time/clock.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "cli/client/behind.h"
 #include "cli/client/classify.h"
 #include "cli/client/token_file.h"
 #include "cli/terminal/error_message.h"
 #include "cli/terminal/interrupt.h"
-#include "cli/terminal/text.h"
 #include "gossip/marks/level.h"
 #include "node/sockets/name_lookup.h"
 #include "node/threads/real_clock.h"
@@ -30,6 +31,8 @@ constexpr absl::Duration kSearchPause = absl::Seconds(10);
 // pause is some times as long as the search was.
 constexpr absl::Duration kSearchTimeoutMax = absl::Seconds(6);
 constexpr int kPausePerSearch = 4;
+// A watch that has caught up bears with an incomplete node for so long.
+constexpr absl::Duration kPatience = absl::Seconds(1);
 
 constexpr absl::string_view kWritesMissing =
     "no node in reach has all the writes that the watch has passed";
@@ -50,6 +53,22 @@ absl::StatusOr<v1::WatchResponse> Probe(Client& client, v1::WatchRequest request
     return first.token().empty();
   }));
   return first;
+}
+
+// A node is better if it reaches more voters, up to a majority, and then if it lacks nothing.
+uint32_t RankOf(const v1::WatchResponse& response) {
+  const uint32_t reach = std::min(response.reachable_count(), response.member_count() / 2 + 1);
+  return 2 * reach + (response.has_incomplete() ? 0 : 1);
+}
+
+// Returns the rank of the node of `client` for `request`.
+absl::StatusOr<uint32_t> AskRank(Client& client, const v1::WatchRequest& request) {
+  uint32_t rank = 0;
+  SLIP_RETURN_IF_ERROR(client.Watch(request, [&rank](const v1::WatchResponse& response) {
+    rank = RankOf(response);
+    return false;
+  }));
+  return rank;
 }
 
 // Returns how often Client::MoveOn must come to each endpoint to have met every node behind it. The
@@ -180,21 +199,31 @@ absl::StatusOr<bool> WatchRun::Take(const v1::WatchResponse& response) {
     return false;
   }
   SLIP_RETURN_IF_ERROR(Advance(response.token()));
-  // To leave a call before it is current would lose what it has read.
-  return response.current() ? Review(response) : true;
+  // To leave a call before it is current would lose what it has read. But an incomplete one may
+  // never be.
+  return response.current() || response.has_incomplete() ? Review(response) : true;
+}
+
+bool WatchRun::FindsUnfit(const v1::WatchResponse& response) {
+  const absl::Duration now = node::SteadyNow();
+  was_current_ = was_current_ || response.current();
+  incomplete_since_ =
+      response.has_incomplete() ? std::min(incomplete_since_, now) : absl::InfiniteDuration();
+  const absl::Duration patience = was_current_ ? kPatience : absl::ZeroDuration();
+  return response.cut_off() || now >= incomplete_since_ + patience;
 }
 
 absl::StatusOr<bool> WatchRun::Review(const v1::WatchResponse& response) {
-  if (response.cut_off() && node::SteadyNow() >= search_at_) {
+  if (FindsUnfit(response) && node::SteadyNow() >= search_at_) {
     const absl::Duration begin = node::SteadyNow();
-    better_client_ = FindBetterNode(response.reachable_count());
+    better_client_ = FindBetterNode(response);
     const absl::Duration end = node::SteadyNow();
     search_at_ = end + std::max(kSearchPause, kPausePerSearch * (end - begin));
     if (better_client_ != nullptr) return false;
   }
   if (node::SteadyNow() < review_at_) return true;
   review_at_ = node::SteadyNow() + kReviewPause;
-  if (!options_.token_path.empty() && !request_.present() &&
+  if (!options_.token_path.empty() && !request_.present() && !is_token_unsaved_ &&
       ReadTokenFile(options_.token_path).value_or("") != request_.token()) {
     SayOnce("token file",
             "the token file was removed or changed by somebody else; writing it anew");
@@ -214,7 +243,8 @@ absl::Status WatchRun::Show(const v1::WatchResponse& response) {
   SLIP_RETURN_IF_ERROR(shown_.NotePuts(response));
   SLIP_RETURN_IF_ERROR(options_.handle(response));
   SLIP_RETURN_IF_ERROR(shown_.NoteDeletes(response));
-  if (!response.current()) return absl::OkStatus();
+  // A key that has not come may be one that the node lacks.
+  if (!response.current() || response.has_incomplete()) return absl::OkStatus();
   const v1::WatchResponse missed = shown_.TakeMissedDeletes();
   return missed.events().empty() ? absl::OkStatus() : Show(missed);
 }
@@ -237,10 +267,8 @@ void WatchRun::Report(const v1::WatchResponse& response) {
   if (response.fell_behind()) Say("fell behind; the last state of each changed key follows");
   const v1::Incomplete& incomplete = response.incomplete();
   if (std::exchange(shortfall_, incomplete.cause()) != incomplete.cause()) {
-    Say(response.has_incomplete()
-            ? absl::StrCat("warning: ", incomplete.keys_missing() ? "keys are" : "writes may be",
-                           " missing; ", endpoint, " says: ", Escape(incomplete.message()))
-            : absl::StrCat("nothing is missing at ", endpoint, " any more"));
+    Say(response.has_incomplete() ? "warning: " + DescribeLack(endpoint, incomplete)
+                                  : absl::StrCat("nothing is missing at ", endpoint, " any more"));
   }
   if (std::exchange(is_cut_off_, response.cut_off()) == response.cut_off()) return;
   Say(absl::StrCat(endpoint, " reaches ", response.reachable_count(), " of ",
@@ -266,7 +294,12 @@ absl::Status WatchRun::SaveToken() {
   return status;
 }
 
-std::unique_ptr<Client> WatchRun::FindBetterNode(uint32_t reachable_count) const {
+std::unique_ptr<Client> WatchRun::FindBetterNode(const v1::WatchResponse& own) const {
+  v1::WatchRequest probe = request_;
+  probe.clear_token();
+  // A node tells of damaged keys only a watch that reads them.
+  probe.set_present(own.has_incomplete());
+  probe.set_keys_only(true);
   const auto count = static_cast<int64_t>(session_.nodes.endpoints.size());
   absl::StatusOr<std::unique_ptr<Client>> other =
       Client::Connect(session_.nodes, std::min(session_.timeout, count * kSearchTimeoutMax));
@@ -274,8 +307,8 @@ std::unique_ptr<Client> WatchRun::FindBetterNode(uint32_t reachable_count) const
   // The watch's own endpoint is asked too: its name may lead to another node by now.
   const size_t round_count = RoundsToAskAll(session_.nodes);
   for (std::map<std::string, size_t> asked; ++asked[(*other)->endpoint()] <= round_count;) {
-    const absl::StatusOr<v1::WatchResponse> answer = Probe(**other, request_);
-    if (answer.ok() && answer->reachable_count() > reachable_count) return *std::move(other);
+    // A node that fails is no better.
+    if (AskRank(**other, probe).value_or(0) > RankOf(own)) return *std::move(other);
     if (!(*other)->MoveOn().ok()) break;
   }
   return nullptr;

@@ -4,7 +4,6 @@
 #define SLIPSTREAM_CLI_WATCH_WATCH_RUN_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <set>
@@ -61,8 +60,10 @@ class WatchRun {
   // watch that began with it would not know of them.
   absl::Status Advance(const std::string& token);
   absl::Status SaveToken();
-  // Returns a client of a node that reaches more members than so many; null if there is none.
-  std::unique_ptr<Client> FindBetterNode(uint32_t reachable_count) const;
+  // Returns whether to look for a better node than the one that has said `response`.
+  bool FindsUnfit(const v1::WatchResponse& response);
+  // Returns a client of a node that is better than the one that has said `own`, or null.
+  std::unique_ptr<Client> FindBetterNode(const v1::WatchResponse& own) const;
 
   void Say(absl::string_view message) const { options_.say(message); }
   // Says it unless `cause` was told since the last call that was answered.
@@ -79,6 +80,7 @@ class WatchRun {
   absl::Status own_error_;         // Of Take: no node can mend it.
   bool has_begun_ = false;         // Some call was answered.
   bool is_answered_ = false;       // The last one was.
+  bool was_current_ = false;       // Some response has said so.
   bool is_cut_off_ = false;        // As its last response says.
   bool repeats_present_ = false;   // It asks for a present state that was broken off.
   bool is_token_too_old_ = false;  // A node has said so since the last answer.
@@ -92,6 +94,7 @@ class WatchRun {
   // On the steady clock.
   absl::Duration review_at_ = -absl::InfiniteDuration();
   absl::Duration search_at_ = -absl::InfiniteDuration();
+  absl::Duration incomplete_since_ = absl::InfiniteDuration();
 };
 
 }  // namespace slipstream::cli

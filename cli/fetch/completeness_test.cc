@@ -1,4 +1,4 @@
-#include "cli/client/completeness.h"
+#include "cli/fetch/completeness.h"
 
 #include <cstddef>
 #include <sstream>
@@ -37,7 +37,7 @@ size_t Choose(const std::vector<Cause>& answers, Completeness& completeness) {
       index = (index + 1) % answers.size();
       return absl::OkStatus();
     };
-    if (!completeness.Retries(endpoint, status, move_on)) return index;
+    if (!completeness.MovesOn(move_on)) return index;
   }
 }
 
@@ -70,15 +70,6 @@ TEST(CompletenessTest, ABetterEndpointThatHasGoneIsNotSoughtForEver) {
   Completeness completeness;
   ASSERT_FALSE(completeness.Admit("gone", IncompleteOf(kHeldBack)).ok());
   EXPECT_EQ(Choose({kDamage}, completeness), 0);
-  EXPECT_TRUE(absl::IsDataLoss(completeness.Check()));
-}
-
-TEST(CompletenessTest, TheFailureAtADamagedRecordCountsAsAMissingKey) {
-  Completeness completeness;
-  const absl::Status failure =
-      base::WithReason(absl::DataLossError("key \"k\""), base::kReasonRecordDamaged);
-  ASSERT_TRUE(completeness.Retries("0", failure, [] { return absl::OkStatus(); }));
-  ASSERT_OK(completeness.Admit("0", IncompleteOf(kComplete)));
   EXPECT_TRUE(absl::IsDataLoss(completeness.Check()));
 }
 
