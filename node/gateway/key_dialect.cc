@@ -36,6 +36,7 @@ constexpr absl::string_view kListPath = "/v1/list/";
 constexpr absl::string_view kLevelForm = "level=LEVEL";
 constexpr absl::string_view kTokenForm = "token=TOKEN";
 constexpr absl::string_view kTtlForm = "ttl=DURATION";
+constexpr absl::string_view kBehindForm = "allow_behind=true";
 
 // Returns which of those paths `request` has; empty if none.
 absl::string_view RouteOf(const HttpRequest& request) {
@@ -49,16 +50,16 @@ absl::StatusOr<KeyQuery> QueryOf(const HttpRequest& request) {
   const absl::string_view route = RouteOf(request);
   if (route == kListPath) {
     return ReadKeyQuery(request.query,
-                        {"limit=COUNT", "page_token=PAGE", "values=true", kTokenForm});
+                        {"limit=COUNT", "page_token=PAGE", "values=true", kTokenForm, kBehindForm});
   }
   if (route == kIncrementPath) {
-    return ReadKeyQuery(request.query,
-                        {"by=NUMBER", kTtlForm, "must_exist=true", kLevelForm, kTokenForm});
+    return ReadKeyQuery(request.query, {"by=NUMBER", kTtlForm, "must_exist=true", kLevelForm,
+                                        kTokenForm, kBehindForm});
   }
   if (route == kTouchPath || request.method == "PUT") {
-    return ReadKeyQuery(request.query, {kTtlForm, kLevelForm, kTokenForm});
+    return ReadKeyQuery(request.query, {kTtlForm, kLevelForm, kTokenForm, kBehindForm});
   }
-  return ReadKeyQuery(request.query, {kLevelForm, kTokenForm});
+  return ReadKeyQuery(request.query, {kLevelForm, kTokenForm, kBehindForm});
 }
 
 bool HasCondition(const HttpRequest& request) {
@@ -117,6 +118,7 @@ GrpcCall CallOf(const char* method, const KeyQuery& query, Request request) {
   if constexpr (requires { request.ttl(); }) {
     if (query.ttl.has_value()) *request.mutable_ttl() = *query.ttl;
   }
+  if constexpr (requires { request.allow_behind(); }) request.set_allow_behind(query.allow_behind);
   request.set_token(query.token);
   return {
       .method =
@@ -305,6 +307,8 @@ HttpResponse KeyDialect::ToError(const absl::Status& error) const {
     status = 413;
   }
   if (reason == base::kReasonDiskFull) status = 507;
+  // Another node may have the key, and this one may be healed. Proxies try again after a 503.
+  if (reason == base::kReasonRecordDamaged) status = 503;
   return {.status = status,
           .body = absl::StrCat(error.message(), reason.empty() ? "" : " (" + reason + ")", "\n")};
 }

@@ -60,7 +60,10 @@ absl::Status ReadParameter(absl::string_view name, absl::string_view value, KeyQ
     if (value != "true" && value != "false") {
       return InvalidRequest(absl::StrCat(name, ": is neither true nor false"));
     }
-    (name == "values" ? query.values : query.must_exist) = value == "true";
+    bool& flag = name == "values"       ? query.values
+                 : name == "must_exist" ? query.must_exist
+                                        : query.allow_behind;
+    flag = value == "true";
   }
   return absl::OkStatus();
 }

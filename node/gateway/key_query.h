@@ -29,6 +29,7 @@ struct KeyQuery {
   uint32_t limit = kListLimitDefault;
   std::string page_token;  // As in ListRequest.
   bool values = false;
+  bool allow_behind = false;
 };
 
 // Both functions return INVALID_ARGUMENT (MESSAGE_INVALID) for what they do not understand.

@@ -1,4 +1,5 @@
 // The key browser of real daemons.
+import { rmSync } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { AxeBuilder } from "@axe-core/playwright";
 import { expect, type Locator, type Page } from "@playwright/test";
@@ -34,6 +35,21 @@ async function expectAccessible(page: Page): Promise<void> {
   const width = await page.evaluate(() => document.documentElement.scrollWidth);
   expect(width).toBe(page.viewportSize()?.width);
 }
+
+test("a list that may lack keys says so", async ({ page, cluster }) => {
+  const [n1, n2] = await cluster("n1", "n2");
+  await Promise.all([n1.stop(), n2.stop()]);
+  rmSync(n1.directory, { recursive: true });
+  await n1.start();
+  await page.goto(`${n1.url}#keys`);
+  await expect(card(page, "Folder")).toContainText("This list is incomplete");
+  await expect(card(page, "Folder")).not.toContainText("no keys");
+  await store(n1, { a: "1" });
+  await page.getByRole("button", { name: "Refresh" }).click();
+  await expect(names(page)).toHaveText(["a"]);
+  await expect(card(page, "Folder")).toContainText("This list is incomplete");
+  await expectAccessible(page);
+});
 
 test("folders are paged, and a large one is skipped", async ({ page, cluster }) => {
   const [n1] = await cluster("n1");

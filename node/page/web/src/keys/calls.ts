@@ -7,6 +7,8 @@ const KEY_BYTES_MAX = 4096;
 const PREFIX_BYTES_MAX = 2048;
 /** What stands before the last key in a page token: node/service/ranges/list_request.cc. */
 const TOKEN_HEAD_BYTES = 9;
+/** An operator wants to see what a node has just when it is behind or damaged. */
+const OWN_COPY = "allow_behind=true";
 
 /** An error that the node has answered with. */
 export class Refusal extends Error {
@@ -33,6 +35,7 @@ export interface Stored {
 interface ListAnswer {
   items: { key: string; key_encoding?: "base64"; expires_at_ms?: number }[];
   next_page_token: string;
+  incomplete?: { message: string };
 }
 
 interface GetAnswer {
@@ -66,6 +69,8 @@ function keyBefore(key: Bytes): Bytes {
  * page is part of the daemon that makes them.
  */
 export class Cursor {
+  /** Why the keys so far may not be all; null if the node has not said so. */
+  lack: string | null = null;
   private batch: Listed[] = [];
   /** Empty at the start, and null at the end. */
   private token: Bytes | null = "";
@@ -92,10 +97,11 @@ export class Cursor {
     // A prefix that cannot be asked for is found within a shorter one.
     const asked = isDots(this.prefix) ? "" : this.prefix.slice(0, PREFIX_BYTES_MAX);
     const page = btoa(token).replaceAll("+", "-").replaceAll("/", "_");
-    const path = `v1/list/${toUrl(asked)}?limit=${this.batchKeysMax}&page_token=${page}`;
-    const response = await call(path, this.signal);
+    const query = `limit=${this.batchKeysMax}&page_token=${page}&${OWN_COPY}`;
+    const response = await call(`v1/list/${toUrl(asked)}?${query}`, this.signal);
     const nowMs = Date.parse(response.headers.get("Date") ?? "") || Date.now();
     const answer: ListAnswer = await response.json();
+    this.lack = answer.incomplete?.message ?? this.lack;
     this.batch = answer.items.map(({ key, key_encoding, expires_at_ms }) => ({
       key: key_encoding === "base64" ? atob(key) : fromText(key),
       expiresInMs: expires_at_ms === undefined ? null : Math.max(0, expires_at_ms - nowMs),
@@ -122,7 +128,8 @@ export async function readKey(key: Bytes, signal: AbortSignal): Promise<Stored> 
 /** Returns how many bytes the value has. */
 export async function readSize(key: Bytes, signal: AbortSignal): Promise<number> {
   if (isDots(key)) return (await readKey(key, signal)).value.length;
-  const response = await call(`v1/kv/${toUrl(key)}`, signal, { method: "HEAD", priority: "low" });
+  const path = `v1/kv/${toUrl(key)}?${OWN_COPY}`;
+  const response = await call(path, signal, { method: "HEAD", priority: "low" });
   return Number(response.headers.get("Content-Length"));
 }
 

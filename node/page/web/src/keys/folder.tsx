@@ -1,5 +1,6 @@
 // The card with the folders and keys of one prefix.
 import type { VNode } from "preact";
+import { Notice } from "../parts";
 import { bytes, counted, duration } from "../words";
 import type { Bytes } from "./bytes";
 import { type Listed, readSize } from "./calls";
@@ -103,9 +104,13 @@ function Content({ place }: { place: Place }): VNode {
   const listing = useAnswer((signal) => readListing(place, signal));
   if (listing === null) return <p class="blank">Asking the node…</p>;
   if (listing instanceof Error) return <Failure error={listing} place={{ ...place, key: "" }} />;
-  if (listing.rows.length === 0) return <p class="blank">{whyEmpty(place)}</p>;
+  const warning = listing.lack !== null && (
+    <Notice tone="warning" text={`This list is incomplete: ${listing.lack}.`} />
+  );
+  if (listing.rows.length === 0) return warning || <p class="blank">{whyEmpty(place)}</p>;
   return (
     <>
+      {warning}
       <Rows rows={listing.rows} place={place} />
       <Pager listing={listing} place={place} />
     </>

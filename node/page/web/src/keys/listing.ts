@@ -10,6 +10,8 @@ export interface Listing {
   rows: (Listed | { folder: Bytes })[];
   /** The `from` of the next page; null on the last one. */
   next: Bytes | null;
+  /** Why the page may lack keys; null if it lacks none. */
+  lack: string | null;
 }
 
 /** Returns the least key above all keys of `folder`. */
@@ -24,10 +26,10 @@ export async function readListing(place: Place, signal: AbortSignal): Promise<Li
   let from = prefix + place.from;
   for (;;) {
     const listed = await cursor.seek(from);
-    if (listed === null) return { rows, next: null };
+    if (listed === null) return { rows, next: null, lack: cursor.lack };
     const folder = foldersOf(listed.key, separators).find(({ length }) => length > prefix.length);
     if (rows.length === ROWS_MAX)
-      return { rows, next: (folder ?? listed.key).slice(prefix.length) };
+      return { rows, next: (folder ?? listed.key).slice(prefix.length), lack: cursor.lack };
     rows.push(folder ? { folder } : listed);
     from = folder ? endOf(folder) : `${listed.key}\0`;
   }
