@@ -13,6 +13,11 @@ using Kind = Condition::Kind;
 using Urgency = ConditionTraits::Urgency;
 using enum Duty;
 
+// The duties that each row below has been judged for. A new duty does not join these: each row that
+// allows it names it.
+constexpr Duties kUsualDuties = {kRead,        kReadExpiring,      kWrite, kVote, kLead,
+                                 kTakeClients, kTakePinnedClients, kBackUp};
+
 // All members hold the same data and tend to share a time service. If these duties were always
 // barred, a full disk or a corrected clock would take all members from their clients at once.
 constexpr Duties kClients = {kTakeClients, kTakePinnedClients};
@@ -28,39 +33,39 @@ constexpr ConditionTraits kConditionTable[] = {
     {.kind = Kind::kStarting,
      .name = "starting",
      .text = "$0 is reading its log, and answers calls when that is done",
-     .bars = {kRead, kWrite, kTakeClients},
+     .allows = kUsualDuties.Without({kRead, kWrite, kTakeClients}),
      .check = "log"},
     {.kind = Kind::kLeaving,
      .name = "leaving",
      .text = "$0 was told to stop, and takes no new calls",
-     .bars = {kRead, kWrite, kTakeClients},
+     .allows = kUsualDuties.Without({kRead, kWrite, kTakeClients}),
      .check = "leaving"},
     {.kind = Kind::kStale,
      .name = "stale",
      .text =
          "$0 is stale: it may hold keys that were deleted while it was away, until a member has "
          "repaired it",
-     .bars = {kVote, kLead, kTakePinnedClients, kBackUp},
+     .allows = kUsualDuties.Without({kVote, kLead, kTakePinnedClients, kBackUp}),
      .reason = "NODE_STALE"},
     {.kind = Kind::kRemoved,
      .name = "removed",
      .text = "$1",
-     .bars = {kRead, kWrite, kVote, kLead, kTakeClients, kBackUp},
+     .allows = kUsualDuties.Without({kRead, kWrite, kVote, kLead, kTakeClients, kBackUp}),
      .check = "member",
      .reason = "NOT_A_MEMBER"},
     {.kind = Kind::kEngineFailed,
      .name = "engine_failed",
      .text = "$0 takes no writes any more, as its storage has a fault; its log says why",
      .urgency = Urgency::kTask,
-     .bars = {kWrite, kVote, kLead, kTakeClients},
-     .bars_if_relieved = {kTakePinnedClients},
+     .allows = kUsualDuties.Without({kWrite, kVote, kLead, kTakeClients}),
+     .allows_unless_relieved = {kTakePinnedClients},
      .check = "engine"},
     {.kind = Kind::kDiskHangs,
      .name = "disk_hangs",
      .text = "the disk of $0 hangs; mend or replace it",
      .urgency = Urgency::kTask,
-     .bars = {kWrite, kVote, kLead, kTakeClients},
-     .bars_if_relieved = {kRead, kTakePinnedClients},
+     .allows = kUsualDuties.Without({kWrite, kVote, kLead, kTakeClients}),
+     .allows_unless_relieved = {kRead, kTakePinnedClients},
      .check = "disk",
      // Every released client tries another node after this reason.
      .reason = "LEVEL_UNREACHABLE",
@@ -69,7 +74,8 @@ constexpr ConditionTraits kConditionTable[] = {
      .name = "disk_slow",
      .text = "the disk of $0 is very slow; mend or replace it",
      .urgency = Urgency::kTask,
-     .bars_if_relieved = kClientsAndLead,
+     .allows = kUsualDuties,
+     .allows_unless_relieved = kClientsAndLead,
      .check = "disk",
      .events = kStallEvents},
     // The engine refuses the puts itself, as it still takes deletes.
@@ -77,8 +83,8 @@ constexpr ConditionTraits kConditionTable[] = {
      .name = "disk_full",
      .text = "the disk of $0 is full; give it room",
      .urgency = Urgency::kTask,
-     .bars = {kVote},
-     .bars_if_relieved = kClientsAndLead,
+     .allows = kUsualDuties.Without({kVote}),
+     .allows_unless_relieved = kClientsAndLead,
      .check = "disk",
      .events = {"disk_full", "disk_has_room", "there is space for the log again"}},
     {.kind = Kind::kDiskNearlyFull,
@@ -86,13 +92,15 @@ constexpr ConditionTraits kConditionTable[] = {
      .text = "the disk of $0 is nearly full; give it room",
      .own_text = "this node's disk is nearly full. Give it room; a full disk takes no puts",
      .urgency = Urgency::kTask,
+     .allows = kUsualDuties,
      .check = "disk"},
     {.kind = Kind::kDiskErrors,
      .name = "disk_errors",
      .text = "the disk of $0 reports errors, which its log names; mend or replace it",
      .own_text = "the disk of this node reports errors; mend or replace it: $1",
      .urgency = Urgency::kTask,
-     .bars_if_relieved = kClients,
+     .allows = kUsualDuties,
+     .allows_unless_relieved = kClients,
      .check = "disk",
      .events = {"disk_error"}},
     {.kind = Kind::kDamagedKeys,
@@ -100,14 +108,21 @@ constexpr ConditionTraits kConditionTable[] = {
      .text = "$0 has damaged keys, which repair fetches from the others; if this stays, `slipctl "
              "status` on that node names them",
      .own_text = "this node has damaged keys that are not healed yet; `slipctl status` names them",
-     .urgency = Urgency::kTask},
+     .urgency = Urgency::kTask,
+     .allows = kUsualDuties},
+    {.kind = Kind::kLostRecords,
+     .name = "lost_records",
+     .text = "$0 lacks records whose keys it cannot name; `slipctl status` on that node says what "
+             "to do",
+     .urgency = Urgency::kTask,
+     .allows = kUsualDuties.Without({kBackUp})},
     {.kind = Kind::kClockWrong,
      .name = "clock_wrong",
      .text = "$0 takes no writes, as its clock is wrong; set that right",
      .own_text = "$1",
      .urgency = Urgency::kTask,
-     .bars = {kReadExpiring, kWrite, kLead, kBackUp},
-     .bars_if_relieved = kClients,
+     .allows = kUsualDuties.Without({kReadExpiring, kWrite, kLead, kBackUp}),
+     .allows_unless_relieved = kClients,
      .check = "clock",
      .reason = base::kReasonClockWrong,
      .events = kClockEvents},
@@ -115,8 +130,8 @@ constexpr ConditionTraits kConditionTable[] = {
      .name = "clock_unset",
      .text = "$1",
      .urgency = Urgency::kTask,
-     .bars = {kWrite, kLead},
-     .bars_if_relieved = kClients,
+     .allows = kUsualDuties.Without({kWrite, kLead}),
+     .allows_unless_relieved = kClients,
      .check = "clock",
      .reason = base::kReasonClockWrong,
      .events = kClockEvents},
@@ -126,8 +141,8 @@ constexpr ConditionTraits kConditionTable[] = {
              "status` on that node says what to do",
      .own_text = "$1",
      .urgency = Urgency::kTask,
-     .bars = {kWrite, kLead},
-     .bars_if_relieved = kClients,
+     .allows = kUsualDuties.Without({kWrite, kLead}),
+     .allows_unless_relieved = kClients,
      .check = "clock",
      .reason = base::kReasonClockWrong,
      .events = kClockEvents},
@@ -136,37 +151,41 @@ constexpr ConditionTraits kConditionTable[] = {
      .text = "the clock of $0 is $1 that of this node; set the wrong one right",
      .own_text = "this node needs the right time, as $1",
      .urgency = Urgency::kTask,
+     .allows = kUsualDuties,
      .check = "clock",
      .events = kClockEvents},
     {.kind = Kind::kClockUnproven,
      .name = "clock_unproven",
      .text = "no majority of the voters has confirmed the clock of $0 yet",
+     .allows = kUsualDuties,
      .check = "clock",
      .reason = base::kReasonClockWrong},
     {.kind = Kind::kAloneAhead,
      .name = "alone_ahead",
      .text = "the writes of $0 are dated $1 its clock, as that was or is wrong. Alone it works as "
              "ever, but no other node can join it until then",
-     .urgency = Urgency::kRemark},
+     .urgency = Urgency::kRemark,
+     .allows = kUsualDuties},
     {.kind = Kind::kLostValues,
      .name = "lost_values",
      .text = "a clock was ahead, so $0 has dropped $1 values before their time; they count as "
              "damaged until repair has fetched them",
      .urgency = Urgency::kRemark,
-     .bars = {kBackUp},
+     .allows = kUsualDuties.Without({kBackUp}),
      .events = {"values_dropped"}},
     // Peers refuse the node, so it cannot know whether it is the last one.
     {.kind = Kind::kCertificateInvalid,
      .name = "certificate_invalid",
      .text = "$0 is locked out: $1. Stop it, or copy a new certificate to it",
      .urgency = Urgency::kTask,
-     .bars = kClients,
+     .allows = kUsualDuties.Without(kClients),
      .check = "tls"},
     // The node works with the files that it had before, and all members tend to get the same.
     {.kind = Kind::kCertificateFiles,
      .name = "certificate_files",
      .text = "$0's --tls-dir: $1. Copy the right files there before the node's next start",
      .urgency = Urgency::kTask,
+     .allows = kUsualDuties,
      .check = "tls"},
     {.kind = Kind::kCertificateEnds,
      .name = "certificate_ends",
@@ -175,34 +194,45 @@ constexpr ConditionTraits kConditionTable[] = {
      .own_text = "this node's certificate $1. Make it a new one with slipctl cert renew, and copy "
                  "that to the node. If slipctl cert show says that its authority ends then, "
                  "replace that",
-     .urgency = Urgency::kTask},
+     .urgency = Urgency::kTask,
+     .allows = kUsualDuties},
+    // It stays ready, as a rollout may start the nodes that it waits for only then.
+    {.kind = Kind::kBlank,
+     .name = "blank",
+     .text = "$0 has a new data directory, and no member has given it the keys yet, so it calls no "
+             "key absent; start the other members",
+     .allows = kUsualDuties.Without({kTakePinnedClients, kBackUp}),
+     .check = "peers",
+     .reason = "NODE_STALE"},
     {.kind = Kind::kRecovering,
      .name = "recovering",
      .text = "$0 is recovering: its data directory is new or may have lost writes, and it has yet "
              "to catch up with its peers",
-     .bars = {kVote, kLead, kBackUp}},
+     .allows = kUsualDuties.Without({kVote, kLead, kBackUp})},
     {.kind = Kind::kFarBehind,
      .name = "far_behind",
      .text = "$0 is far behind: it has yet to take about $1",
-     .bars = {kBackUp}},
+     .allows = kUsualDuties.Without({kBackUp})},
     {.kind = Kind::kLookingForPeers,
      .name = "looking_for_peers",
      .text = "$0 has just started, and looks for its peers",
-     .bars = {kTakePinnedClients}},
+     .allows = kUsualDuties.Without({kTakePinnedClients})},
     {.kind = Kind::kCatchingUp,
      .name = "catching_up",
-     .text = "$0 is catching up",
-     .bars = {kTakePinnedClients}},
+     .text = "$0 is catching up: $1",
+     .allows = kUsualDuties.Without({kBackUp}),
+     .check = "peers",
+     .reason = "NODE_STALE"},
     {.kind = Kind::kArriving,
      .name = "arriving",
      .text = "$1",
-     .bars = {kTakeClients},
+     .allows = kUsualDuties.Without({kTakeClients}),
      .check = "peers"},
     // An edge that is cut off later stays ready, as serving then is what it is for.
     {.kind = Kind::kDownloading,
      .name = "downloading",
      .text = "the first download from the hub to $0 is not complete",
-     .bars = {kTakeClients},
+     .allows = kUsualDuties.Without({kTakeClients}),
      .check = "mirror"},
 };
 
@@ -245,7 +275,8 @@ absl::Status RefusalFor(const Condition& condition) {
 
 bool Fitness::Bars(const Condition& condition, Duty duty) const {
   const ConditionTraits& traits = TraitsOf(condition.kind);
-  return traits.bars.Has(duty) || (traits.bars_if_relieved.Has(duty) && relieved.Has(duty));
+  return !traits.allows.Has(duty) ||
+         (traits.allows_unless_relieved.Has(duty) && relieved.Has(duty));
 }
 
 const Condition* Fitness::Obstacle(Duty duty) const {
@@ -265,7 +296,8 @@ bool CanRelieve(absl::Span<const Condition> conditions, Duty duty) {
   // A node that stores no writes of the others falls behind, and is no relief.
   return std::none_of(conditions.begin(), conditions.end(), [duty](const Condition& each) {
     const ConditionTraits& traits = TraitsOf(each.kind);
-    return traits.bars.Has(kVote) || traits.bars.Has(duty) || traits.bars_if_relieved.Has(duty);
+    return !traits.allows.Has(kVote) || !traits.allows.Has(duty) ||
+           traits.allows_unless_relieved.Has(duty);
   });
 }
 

@@ -47,6 +47,10 @@ class Duties {
     bits_ = is_member ? bits_ | BitOf(duty) : bits_ & ~BitOf(duty);
   }
   constexpr bool Has(Duty duty) const { return (bits_ & BitOf(duty)) != 0; }
+  constexpr Duties Without(Duties others) const {
+    others.bits_ = bits_ & ~others.bits_;
+    return others;
+  }
 
  private:
   static constexpr uint32_t BitOf(Duty duty) { return 1U << static_cast<uint32_t>(duty); }
@@ -68,6 +72,7 @@ struct Condition {
     kDiskNearlyFull,
     kDiskErrors,
     kDamagedKeys,
+    kLostRecords,
     kClockWrong,
     kClockUnset,
     kFutureVersions,
@@ -78,6 +83,7 @@ struct Condition {
     kCertificateInvalid,
     kCertificateFiles,
     kCertificateEnds,
+    kBlank,
     kRecovering,
     kFarBehind,
     kLookingForPeers,
@@ -112,10 +118,10 @@ struct ConditionTraits {
   absl::string_view text;
   absl::string_view own_text = {};  // For this node, if it knows more.
   Urgency urgency = Urgency::kNone;
-  Duties bars = {};
-  Duties bars_if_relieved = {};   // Only while other nodes can do them.
-  absl::string_view check = {};   // The check of /readyz that shows it.
-  absl::string_view reason = {};  // Of the error with which a call is refused.
+  Duties allows = {};  // It bars all others, so a new row or duty is barred until it is named.
+  Duties allows_unless_relieved = {};  // Those of `allows` that it leaves to other nodes if it can.
+  absl::string_view check = {};        // The check of /readyz that shows it.
+  absl::string_view reason = {};       // Of the error with which a call is refused.
   Events events = {};
 };
 

@@ -1,5 +1,6 @@
 #include "gossip/condition.h"
 
+#include <iterator>
 #include <set>
 
 #include "absl/strings/match.h"
@@ -37,6 +38,12 @@ TEST(ConditionTest, NoNodeRelievesAnotherOfADutyThatItWouldGiveUpItself) {
       EXPECT_TRUE(relieved.Can(duty) || !CanRelieve(relieved.conditions, duty)) << row.name;
     }
   }
+}
+
+TEST(ConditionTest, ADutyThatNoRowHasNamedIsBarred) {
+  const auto new_duty = static_cast<Duty>(std::size(kAllDuties));
+  for (const ConditionTraits& row : ConditionTable())
+    EXPECT_FALSE(Fitness{{{row.kind}}}.Can(new_duty)) << row.name;
 }
 
 TEST(ConditionTest, AFullDiskCostsItsClientsOnlyWhileAnotherNodeTakesThem) {

@@ -30,12 +30,6 @@ void Election::Advance(const Outlook& outlook, absl::Duration now) {
   own_.owed = own_.role == GroupRole::kHandingOver ? owed_ : Token();
 }
 
-void Election::OnMarks(const std::string& endpoint, Token heads, absl::Duration now) {
-  MemberMarks& marks = marks_[endpoint];
-  marks.latest = std::move(heads);
-  marks.heard_at = now;
-}
-
 Door Election::DoorAt(absl::Duration now) const {
   if (!own_.is_active()) return sees_handover_ || awaits_takeover_ ? Door::kHolding : Door::kShut;
   return holds_since_.has_value() || HasStoodStill(now) ? Door::kHolding : Door::kOpen;
@@ -71,13 +65,7 @@ void Election::ActAsStandby(const Outlook& outlook) {
     if (mate.is_active() || mate.successor != 0)
       quiet_since_ = std::max(quiet_since_, advanced_at_ - mate.age);
   }
-  if (FollowHandover(outlook)) return TakeOver(outlook);
-  if (IsTurnToTakeOver(outlook)) {
-    if (HasCaughtUp()) TakeOver(outlook);
-    return;
-  }
-  turn_came_at_.reset();
-  for (auto& [endpoint, marks] : marks_) marks.awaited.reset();
+  if (FollowHandover(outlook) || IsTurnToTakeOver(outlook)) TakeOver(outlook);
 }
 
 bool Election::FollowHandover(const Outlook& outlook) {
@@ -122,20 +110,6 @@ bool Election::IsTurnToTakeOver(const Outlook& outlook) {
   return HasCome(quiet_since_ + silence);
 }
 
-bool Election::HasCaughtUp() {
-  turn_came_at_ = turn_came_at_.value_or(advanced_at_);
-  // The node that has failed may have had writes that never left it. It is out of reach by now.
-  std::erase_if(marks_, [this](const auto& each) {
-    return advanced_at_ - each.second.heard_at > own_.down_after / 2;
-  });
-  bool has_all = true;
-  for (auto& [endpoint, marks] : marks_) {
-    if (!marks.awaited.has_value()) marks.awaited = marks.latest;
-    has_all &= Has(*marks.awaited);
-  }
-  return has_all || HasCome(*turn_came_at_ + kCatchUpTimeMax);
-}
-
 void Election::TakeOver(const Outlook& outlook) {
   StandBy();
   for (const GroupStanding& mate : outlook.mates) own_.term = std::max(own_.term, mate.term);
@@ -149,7 +123,6 @@ void Election::TakeOver(const Outlook& outlook) {
 void Election::ActAsActive(const Outlook& outlook) {
   if (!MeetRivals(outlook)) return StandBy();
   HandOver(outlook);
-  if (own_.role == GroupRole::kActive) AwaitLaterWrites(outlook);
 }
 
 bool Election::MeetRivals(const Outlook& outlook) {
@@ -165,18 +138,6 @@ bool Election::MeetRivals(const Outlook& outlook) {
                 .count = (rivalry_.has_value() ? rivalry_->count : 0) + (goes_on ? 0 : 1)};
   }
   return stays;
-}
-
-// A rival may have served fewer writes, but the later ones. Its clients are about to come here.
-void Election::AwaitLaterWrites(const Outlook& outlook) {
-  bool has_all = true;
-  for (const GroupStanding& mate : outlook.mates) {
-    if (mate.is_fresh() && mate.last_write.hlc > own_.last_write.hlc)
-      has_all &= Has({mate.last_write});
-  }
-  if (has_all || advanced_at_ < next_hold_at_) return holds_since_.reset();
-  holds_since_ = holds_since_.value_or(advanced_at_);
-  if (HasCome(*holds_since_ + kHoldTimeMax + 3 * outlook.round_trip)) ServeOn();
 }
 
 void Election::HandOver(const Outlook& outlook) {
@@ -235,8 +196,6 @@ void Election::StandBy() {
   own_.promise = {};
   quiet_since_ = advanced_at_;
   sees_handover_ = awaits_takeover_ = false;
-  turn_came_at_.reset();
-  marks_.clear();
   holds_since_.reset();
   next_hold_at_ = -absl::InfiniteDuration();
   granted_.reset();

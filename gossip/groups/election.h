@@ -2,13 +2,12 @@
 // so each side of a partition gets an active node. The rules: docs/internals/redis_groups.md.
 //
 // A write is acknowledged only within a reign, and a successor is named only when it has all such
-// writes. So a handover loses none.
+// writes. So a handover loses none. What an active node lacks otherwise is its debt: marks/debt.h.
 #ifndef SLIPSTREAM_GOSSIP_GROUPS_ELECTION_H_
 #define SLIPSTREAM_GOSSIP_GROUPS_ELECTION_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -35,8 +34,6 @@ class Election {
   static constexpr absl::Duration kNamingTimeMax = absl::Seconds(1);
   // A node that serves on after a hold begins no other by itself for so long.
   static constexpr absl::Duration kHoldPause = absl::Seconds(10);
-  // How long a standby waits for the writes of the members in reach.
-  static constexpr absl::Duration kCatchUpTimeMax = absl::Seconds(10);
 
   // What the node finds at one moment.
   struct Outlook {
@@ -62,8 +59,6 @@ class Election {
   void Advance(const Outlook& outlook, absl::Duration now);
   absl::Duration next_deadline() const { return next_deadline_; }
   absl::Duration beat() const { return own_.down_after / kBeatsPerSilence; }
-  // The member at `endpoint` has answered with `heads`.
-  void OnMarks(const std::string& endpoint, Token heads, absl::Duration now);
 
   // A node that has stood still holds its clients until the next Advance.
   Door DoorAt(absl::Duration now) const;
@@ -84,13 +79,6 @@ class Election {
  private:
   static constexpr int kBeatsPerSilence = 12;
 
-  // What a member has, and what it had when this node's turn came.
-  struct MemberMarks {
-    Token latest = {};
-    absl::Duration heard_at = {};
-    absl::optional<Token> awaited = {};
-  };
-
   // Two thirds of the silence, so that it gives up before a standby takes over.
   bool HasStoodStill(absl::Duration now) const {
     return !is_alone_ && now - advanced_at_ >= own_.down_after * 2 / 3;
@@ -104,13 +92,11 @@ class Election {
   // Returns whether the node was named.
   bool FollowHandover(const Outlook& outlook);
   bool IsTurnToTakeOver(const Outlook& outlook);
-  bool HasCaughtUp();
   void TakeOver(const Outlook& outlook);
 
   void ActAsActive(const Outlook& outlook);
   // Returns whether the node stays active.
   bool MeetRivals(const Outlook& outlook);
-  void AwaitLaterWrites(const Outlook& outlook);
   void HandOver(const Outlook& outlook);
   std::vector<const GroupStanding*> FindSuccessors(const Outlook& outlook) const;
   void ServeOn();
@@ -132,8 +118,6 @@ class Election {
   absl::Duration names_until_ = -absl::InfiniteDuration();
   bool sees_handover_ = false;
   bool awaits_takeover_ = false;  // It knows no active node, so it or another will soon be that.
-  absl::optional<absl::Duration> turn_came_at_;
-  std::map<std::string, MemberMarks> marks_;
 
   // Of the active node.
   absl::Duration active_since_;

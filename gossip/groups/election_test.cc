@@ -26,7 +26,6 @@ class ElectionTest : public testing::Test {
     for (const absl::Duration end = now_ + time; now_ < end;) {
       now_ += kTestBeat;
       if (is_silent_) mate().age += kTestBeat;
-      if (member_has_.hlc != 0) election_.OnMarks("member", {member_has_}, now_);
       Advance();
     }
   }
@@ -46,7 +45,6 @@ class ElectionTest : public testing::Test {
       .mates = {{.node_id = 9, .run = 90, .down_after = kSilence, .ability = Ability::kFull}},
       .has_heard_all = true};
   bool is_silent_ = false;
-  base::Version member_has_;
 };
 
 TEST_F(ElectionTest, AStandbyTakesOverAfterTheSilenceWithAGreaterTerm) {
@@ -96,28 +94,6 @@ TEST_F(ElectionTest, AGroupOfOneWaitsOnlyUntilAllMembersHaveAnswered) {
   outlook_.has_heard_all = true;
   Advance();
   EXPECT_EQ(election_.DoorAt(now_ + absl::Hours(1)), Door::kOpen);
-}
-
-TEST_F(ElectionTest, ATakeoverWaitsForWhatAMemberHadThenButNotForItsLaterWrites) {
-  member_has_ = kTheirs;
-  Pass(kSilence + kTestBeat);
-  EXPECT_EQ(door(), Door::kHolding);
-  EXPECT_TRUE(election_.wanted().Covers(kTheirs));
-  ledger_.Raise(kTheirs);
-  ++member_has_.hlc;
-  Pass(kTestBeat);
-  EXPECT_EQ(door(), Door::kOpen);
-}
-
-TEST_F(ElectionTest, ATakeoverWaitsNoLongerThanItsBound) {
-  member_has_ = kTheirs;
-  Pass(kSilence + Election::kCatchUpTimeMax);
-  EXPECT_EQ(door(), Door::kOpen);
-}
-
-TEST_F(ElectionTest, ATakeoverDoesNotWaitForTheLastWritesOfTheNodeThatFailed) {
-  election_.OnMarks("failed", {kTheirs}, now_);
-  BecomeActive();
 }
 
 TEST_F(ElectionTest, ASuccessorIsNamedOnlyWhenItHasPromisedTheLastWrite) {
@@ -225,24 +201,6 @@ TEST_F(ElectionTest, OfTwoActiveNodesThatWithMoreWritesStaysAndTellsOfIt) {
   Advance();
   EXPECT_EQ(door(), Door::kShut);
   EXPECT_EQ(election_.rivalry()->count, 1);
-}
-
-TEST_F(ElectionTest, ClientsAreHeldUntilTheLaterWritesOfARivalHaveArrived) {
-  BecomeActive();
-  mate().last_write = kTheirs;
-  Advance();
-  EXPECT_EQ(door(), Door::kHolding);
-  ledger_.Raise(kTheirs);
-  Advance();
-  EXPECT_EQ(door(), Door::kOpen);
-}
-
-TEST_F(ElectionTest, ClientsAreNotHeldForTheEarlierWritesOfARival) {
-  BecomeActive();
-  ASSERT_TRUE(election_.Acknowledge(own().reign, kOurs, now_));
-  mate().last_write = kTheirs;
-  Advance();
-  EXPECT_EQ(door(), Door::kOpen);
 }
 
 }  // namespace

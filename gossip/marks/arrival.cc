@@ -38,21 +38,11 @@ bool IsAboutToAnswer(const PeerMarks& peer_marks, const Member& member) {
 
 }  // namespace
 
-void Arrival::OnMet(NodeId node_id, const Token& heads) {
-  if (!has_arrived_) meetings_[node_id] = {.heads = heads};
-}
-
-void Arrival::OnExhausted(NodeId node_id) {
-  if (!has_arrived_) meetings_[node_id].is_exhausted = true;
-}
-
 void Arrival::Review(absl::Time now) {
   if (has_arrived_) return;
   if (!started_at_.has_value()) started_at_ = now;
   const absl::Duration uptime = now - *started_at_;
   const auto& members = peer_marks_.members().others();
-  std::erase_if(meetings_,
-                [this](const auto& each) { return peer_marks_.Find(each.first) == nullptr; });
   awaited_.clear();
   bool reaches_any = false;
   for (const Member* const member : members) {
@@ -96,7 +86,6 @@ std::string Arrival::AwaitedOf(const Member& member, absl::Duration uptime) cons
     const bool is_pending = uptime < kCallBackTime && IsAboutToAnswer(peer_marks_, member);
     return is_pending ? absl::StrCat("it is calling ", endpoint) : "";
   }
-  const Meeting& meeting = meetings_.at(member.node_id());
   if (peer_marks_.IsDisputed(member.node_id())) return "";
   if (!peer_marks_.has_epoch() && peer->heartbeat.progress.epoch != 0) {
     return absl::StrCat("it is learning the epoch from ", endpoint);
@@ -105,7 +94,10 @@ std::string Arrival::AwaitedOf(const Member& member, absl::Duration uptime) cons
       peer_marks_.has_epoch()
           ? IsAboutToVote(peer_marks_, ledger_, *peer)
           : !ledger_.votes() && (round_.Needs(member.node_id()) || peer_marks_.CanFound());
-  if ((owes_round || !ledger_.Covers(meeting.heads)) && !meeting.is_exhausted) {
+  // A record that is held back, or that the member has lost, fails every catch-up until it is
+  // fixed.
+  if ((owes_round || debt_.OwesSinceMeeting(member.node_id())) &&
+      !debt_.IsExhausted(member.node_id())) {
     return absl::StrCat("it is catching up with ", endpoint);
   }
   // A peer with other members may never call.

@@ -1,5 +1,6 @@
 // Arrival: whether a node that has started should be sent clients yet, and whether the next one may
-// be stopped. It has arrived when it has what its peers had, votes, and is reached by them.
+// be stopped. It has arrived when it has paid its first debt (debt.h), votes, and is reached by
+// them.
 //
 // Only peers that it reaches are waited for, so a node that is cut off arrives too. And it arrives
 // once: after a partition or an upgrade all members may be catching up at the same time, and must
@@ -7,17 +8,15 @@
 #ifndef SLIPSTREAM_GOSSIP_MARKS_ARRIVAL_H_
 #define SLIPSTREAM_GOSSIP_MARKS_ARRIVAL_H_
 
-#include <map>
 #include <string>
 
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "base/version.h"
+#include "gossip/marks/debt.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/marks/round.h"
-#include "gossip/marks/token.h"
-#include "gossip/node_summary.h"
 #include "gossip/peer_table.h"
 
 namespace slipstream::gossip {
@@ -34,15 +33,11 @@ class Arrival {
 
   // `actor` is this node's. The others must outlive this object.
   Arrival(base::ActorId actor, const PeerMarks* peer_marks, const Ledger* ledger,
-          const Round* round)
-      : actor_(actor), peer_marks_(*peer_marks), ledger_(*ledger), round_(*round) {}
+          const Round* round, const Debt* debt)
+      : actor_(actor), peer_marks_(*peer_marks), ledger_(*ledger), round_(*round), debt_(*debt) {}
 
-  // A member has answered for the first time since it was away, and has `heads`.
-  void OnMet(NodeId node_id, const Token& heads);
-  // A catch-up has fetched all that the member can give, and is still incomplete. A key in
-  // quarantine, or a record that is held back, fails every catch-up until it is fixed.
-  void OnExhausted(NodeId node_id);
-  // Checks whether the node has arrived. The first call counts as the node's start.
+  // Checks whether the node has arrived, after Debt::Review. The first call counts as the node's
+  // start.
   void Review(absl::Time now);
   // Takes the place of Review while the node has no seat, and knows of none that it will inherit.
   // It then waits only while a seat may yet turn out to be its own, and does not arrive for good.
@@ -54,18 +49,13 @@ class Arrival {
   const std::string& awaited() const { return awaited_; }
 
  private:
-  struct Meeting {
-    Token heads;
-    bool is_exhausted = false;
-  };
-
   std::string AwaitedOf(const Member& member, absl::Duration uptime) const;
 
   const base::ActorId actor_;
   const PeerMarks& peer_marks_;
   const Ledger& ledger_;
   const Round& round_;
-  std::map<NodeId, Meeting> meetings_;
+  const Debt& debt_;
   absl::optional<absl::Time> started_at_;
   absl::Time next_review_ = absl::InfiniteFuture();
   bool has_arrived_ = false;

@@ -77,9 +77,11 @@ bool Waits::IsReached(const Wait& wait) const {
   if (wait.is_pause) return false;
   if (wait.is_throttled) return !outruns_peers_;
   if (clock_ == Clock::kAwaited && (wait.needs_clock || wait.first_written != 0)) return false;
+  if (debt_ > wait.debt_max || (wait.needs_known_debt && debt_ == DebtKind::kUnknown)) return false;
   if (wait.doubted.hlc != 0 && !ledger_.Covers({wait.doubted})) return false;
   if (wait.needs_all_present && !peer_marks_.AllPresentCover(wait.token)) return false;
   if (wait.level == Level::kOne) return ledger_.Covers(wait.token);
+  if (MayBeShadowed(wait)) return false;
   size_t count = peer_marks_.CountCovering(wait.token);
   // A heartbeat may overtake the answer to the push, which alone says what was superseded.
   for (const auto& [node_id, peer] : peer_marks_.present()) {
@@ -89,6 +91,18 @@ bool Waits::IsReached(const Wait& wait) const {
     }
   }
   return count >= MembersNeeded(wait.level, peer_marks_.voter_count());
+}
+
+// The others hold such versions back, so only that member knows their keys.
+bool Waits::MayBeShadowed(const Wait& wait) const {
+  if (wait.first_written == 0) return false;
+  const base::Hlc future =
+      base::HlcFromTime(base::TimeFromHlc(wait.first_written) + clock_skew_max_);
+  const auto is_future = [future](const base::Version& head) { return head.hlc > future; };
+  return std::ranges::any_of(peer_marks_.present(), [&](const auto& each) {
+    return std::ranges::any_of(each.second.heartbeat.heads, is_future) &&
+           is_pushing_(each.first, wait.token.Of(actor_));
+  });
 }
 
 bool Waits::IsMisdated(const Wait& wait) const {

@@ -18,6 +18,7 @@
 #include "absl/time/time.h"
 #include "base/version.h"
 #include "gossip/clock_check.h"
+#include "gossip/marks/debt_kind.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/key_poll.h"
 #include "gossip/marks/ledger.h"
@@ -55,6 +56,8 @@ struct Wait {
   bool is_pause = false;           // The call only waits for `timeout`; the outcome says nothing.
   bool needs_all_present = false;  // The call also waits for PeerMarks::AllPresentCover.
   bool needs_clock = false;        // The call also waits while the verdict on the clock is awaited.
+  DebtKind debt_max = DebtKind::kHard;  // The call also waits while the debt is graver.
+  bool needs_known_debt = false;        // The call also waits while the debt is unknown.
   Done done;
 };
 
@@ -78,6 +81,7 @@ class Waits {
   // clock is wrong, their outcome is unknown.
   enum class Clock { kUsable, kAwaited, kWrong };
   void set_clock(Clock clock) { clock_ = clock; }
+  void set_debt(DebtKind debt) { debt_ = debt; }
   // `is_pushing` says whether a peer has yet to answer a push of the own write with that HLC.
   void set_is_pushing(std::function<bool(NodeId, base::Hlc)> is_pushing) {
     is_pushing_ = std::move(is_pushing);
@@ -112,6 +116,8 @@ class Waits {
   };
 
   bool IsReached(const Wait& wait) const;
+  // Whether a member with versions from the future has yet to say if one beats a write of `wait`.
+  bool MayBeShadowed(const Wait& wait) const;
   // Whether a write that `wait` is for is in quarantine on this node.
   bool IsQuarantined(const Wait& wait) const;
   // Whether a write that `wait` is for may lose to an earlier one, because of a clock.
@@ -131,6 +137,7 @@ class Waits {
   std::map<base::Hlc, base::Version> superseded_;
   bool outruns_peers_ = false;
   Clock clock_ = Clock::kUsable;
+  DebtKind debt_ = DebtKind::kNone;
   std::function<bool(NodeId, base::Hlc)> is_pushing_ = [](NodeId, base::Hlc) { return false; };
 };
 

@@ -31,6 +31,7 @@ constexpr uint32_t kFlagPooled = 128;
 constexpr uint32_t kFlagStartOver = 256;
 constexpr uint32_t kFlagDropFloor = 512;
 constexpr uint32_t kFlagAdopted = 1024;
+constexpr uint32_t kFlagBlank = 2048;
 
 absl::StatusOr<MembersFile> ReadMembersFields(base::ByteReader& reader) {
   MembersFile file;
@@ -44,6 +45,7 @@ absl::StatusOr<MembersFile> ReadMembersFields(base::ByteReader& reader) {
   file.expects_cluster = (flags & kFlagExpectsCluster) != 0;
   file.is_adopted = (flags & kFlagAdopted) != 0;
   file.is_pooled = (flags & kFlagPooled) != 0;
+  file.is_blank = (flags & kFlagBlank) != 0;
   if ((flags & kFlagDropFloor) != 0) file.reopening = Reopening::kDropFloor;
   if ((flags & kFlagStartOver) != 0) file.reopening = Reopening::kStartOver;
   file.ready_in = reader.ReadLittle<uint64_t>();
@@ -74,7 +76,7 @@ std::string EncodeMembersFile(const MembersFile& file) {
       (file.is_pristine ? kFlagPristine : 0) | (file.is_merging ? kFlagMerging : 0) |
           (file.is_removed ? kFlagRemoved : 0) | (file.has_lost_epoch ? kFlagLostEpoch : 0) |
           (file.expects_cluster ? kFlagExpectsCluster : 0) | (file.is_adopted ? kFlagAdopted : 0) |
-          (file.is_pooled ? kFlagPooled : 0) |
+          (file.is_pooled ? kFlagPooled : 0) | (file.is_blank ? kFlagBlank : 0) |
           (file.reopening == Reopening::kStartOver ? kFlagStartOver : 0) |
           (file.reopening == Reopening::kDropFloor ? kFlagDropFloor : 0) |
           (file.window_end != 0 ? kFlagWindow : 0) | (file.sure.term != 0 ? kFlagSure : 0),

@@ -41,6 +41,7 @@ struct MembersFile {
   // The node had other members when an earlier file was found damaged, or when it started over.
   bool has_lost_epoch = false;
   bool is_pooled = false;  // As in EpochProgress.
+  bool is_blank = false;   // The directory is new to its cluster, and has made no state transfer.
   Reopening reopening = Reopening::kNone;
   uint64_t ready_in = 0;     // The last epoch whose state transfer it has made.
   base::Hlc stable = 0;      // Its stable mark.

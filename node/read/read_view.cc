@@ -1,6 +1,9 @@
 #include "node/read/read_view.h"
 
+#include "base/error_reason.h"
 #include "base/status_macros.h"
+#include "gossip/condition.h"
+#include "gossip/marks/level.h"
 #include "storage/entry.h"
 #include "storage/io/shared_thread.h"
 
@@ -15,14 +18,29 @@ absl::string_view Describe(Shortfall shortfall) {
     case Shortfall::kHeldBack:
       return "this node holds back writes of a member whose clock was ahead";
     case Shortfall::kCatchingUp:
-      return "this node is catching up with its cluster";
+      return "this node may lack writes, as it has yet to catch up with its cluster";
     case Shortfall::kMirrorGap:
       return "this node is an edge, and has yet to get some of these keys from its hub";
     case Shortfall::kDamage:
       return "this node cannot read some keys, as their records are damaged or their values were "
-             "dropped by a clock that was ahead; slipctl status names them";
+             "dropped by a clock that was ahead; slipctl status says more";
   }
   return "";
+}
+
+absl::Status RefusalOf(Shortfall shortfall) {
+  if (shortfall == Shortfall::kNone) return absl::OkStatus();
+  if (shortfall == Shortfall::kDamage)
+    return base::WithReason(absl::DataLossError(Describe(shortfall)), base::kReasonRecordDamaged);
+  return base::WithReason(absl::UnavailableError(Describe(shortfall)),
+                          shortfall == Shortfall::kMirrorGap ? base::kReasonMirrorIncomplete
+                                                             : gossip::kReasonNodeStale);
+}
+
+ReadView ReadView::With(Behind behind) const {
+  ReadView view = *this;
+  view.parts_.behind = behind;
+  return view;
 }
 
 absl::StatusOr<ReadResult> ReadView::Get(absl::string_view key) const {
@@ -44,7 +62,7 @@ std::vector<absl::StatusOr<ReadResult>> ReadView::GetMany(absl::Span<const absl:
 }
 
 absl::optional<ReadResult> ReadView::GetInMemory(absl::string_view key) const {
-  if (parts_.reads_through) return absl::nullopt;
+  if (reads_through()) return absl::nullopt;
   const absl::Status gap = FindGap(key);
   absl::optional<ReadResult> known = parts_.engine->GetInMemory(key, clock_.time());
   if (!known.has_value()) return absl::nullopt;
@@ -118,6 +136,17 @@ absl::Status ReadView::CheckKnown(const storage::ListRange& range) const {
   return parts_.gaps == nullptr ? absl::OkStatus() : parts_.gaps->Check(range);
 }
 
+Shortfall ReadView::lag() const {
+  if (parts_.debt == gossip::DebtKind::kHeldBack) return Shortfall::kHeldBack;
+  return IsBehind(parts_.debt) || parts_.is_blank ? Shortfall::kCatchingUp : Shortfall::kNone;
+}
+
+Shortfall ReadView::ShortfallOf(const storage::ListRange& range) const {
+  if (range.is_empty()) return Shortfall::kNone;
+  if (parts_.lacks_records) return Shortfall::kDamage;
+  return CheckKnown(range).ok() ? lag() : Shortfall::kMirrorGap;
+}
+
 absl::StatusOr<bool> ReadView::SearchLostValues() const {
   if (!parts_.clock->NeedsSearch(clock_)) return false;
   return parts_.clock->Search(*parts_.engine, now_);
@@ -126,7 +155,7 @@ absl::StatusOr<bool> ReadView::SearchLostValues() const {
 absl::Status ReadView::FindDamage(const storage::ListRange& range, RangeDamage& damage) const {
   if (range.is_empty()) return absl::OkStatus();
   SLIP_ASSIGN_OR_RETURN(const auto list, parts_.quarantine->Recent());
-  damage.has_unnamed = damage.has_unnamed || list->stamp == 0;
+  damage.has_unnamed = damage.has_unnamed || list->stamp == 0 || parts_.lacks_records;
   for (const storage::QuarantinedKey& each : list->keys) {
     const bool is_tombstone = each.ends_at_ms == 1;
     if (is_tombstone || storage::IsExpired(each.ends_at_ms, clock_.time())) continue;
@@ -158,7 +187,11 @@ bool ReadView::trusts_values() const {
 }
 
 absl::Status ReadView::FindGap(absl::string_view key) const {
-  return parts_.gaps == nullptr ? absl::OkStatus() : parts_.gaps->Check(key);
+  if (parts_.behind == Behind::kAllowed) return absl::OkStatus();
+  if (parts_.gaps != nullptr) SLIP_RETURN_IF_ERROR(parts_.gaps->Check(key));
+  if (parts_.behind == Behind::kVouched) return absl::OkStatus();
+  if (parts_.lacks_records) return RefusalOf(Shortfall::kDamage);
+  return parts_.is_blank ? gossip::RefusalFor({gossip::Condition::Kind::kBlank}) : absl::OkStatus();
 }
 
 absl::StatusOr<ReadResult> ReadView::Judge(absl::string_view key, const absl::Status& gap,
@@ -166,7 +199,11 @@ absl::StatusOr<ReadResult> ReadView::Judge(absl::string_view key, const absl::St
   if (!read.ok()) return read;
   SLIP_RETURN_IF_ERROR(parts_.quarantine->Check(key, read->version));
   SLIP_RETURN_IF_ERROR(parts_.clock->Check(*read, clock_));
-  if (!read->found) SLIP_RETURN_IF_ERROR(gap);
+  if (!gap.ok()) {
+    // What this life has written is newer than all that the node may lack.
+    const bool is_own = read->version.actor == parts_.engine->actor();
+    if (!is_own && (!read->found || parts_.reading == Reading::kForWrite)) return gap;
+  }
   if (!parts_.awaits_sync) read->lsn = 0;
   return read;
 }

@@ -1,15 +1,14 @@
 // ReadView: the one gate for reads. It decides whether this node may answer for a key or a range.
 //
-// A node's copy can be wrong about a key in five ways: a mirror has yet to bring the key, its
-// record is in quarantine, its value was dropped by a clock that was ahead, the clock cannot judge
-// its expiry, or the node is catching up. Readers get their data here, and ask none of those
-// questions themselves. Waits do not belong here. The rules: docs/internals/server.md, "Reads".
+// A node's copy can be wrong about a key in six ways: a mirror has yet to bring the key, its record
+// is in quarantine, its value was dropped by a clock that was ahead, the clock cannot judge its
+// expiry, the node is incomplete, or it has a debt. Readers get their data here, and ask none of
+// those questions themselves. Waits do not belong here. Rules: docs/internals/server.md, "Reads".
 #ifndef SLIPSTREAM_NODE_READ_READ_VIEW_H_
 #define SLIPSTREAM_NODE_READ_READ_VIEW_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -24,6 +23,7 @@
 #include "absl/types/span.h"
 #include "base/key_id.h"
 #include "base/version.h"
+#include "gossip/marks/debt_kind.h"
 #include "node/clock/clock_trust.h"
 #include "node/read/gaps.h"
 #include "node/read/quarantine.h"
@@ -39,6 +39,19 @@ enum class Shortfall : uint8_t { kNone, kHeldBack, kCatchingUp, kMirrorGap, kDam
 
 // Returns a sentence for the client, which names no key.
 absl::string_view Describe(Shortfall shortfall);
+// UNAVAILABLE (NODE_STALE, MIRROR_INCOMPLETE) or DATA_LOSS (RECORD_DAMAGED), with that sentence;
+// OK for kNone. Clients try another node after each.
+absl::Status RefusalOf(Shortfall shortfall);
+
+// What becomes of a read at a node that may lack writes.
+enum class Behind : uint8_t {
+  kRefused,
+  kVouched,  // Intact members have just made its keys current, so only a mirror's gaps count.
+  kAllowed,  // The client accepts the node's own copy.
+};
+
+// An incomplete node serves the keys that it has, but builds no write on them.
+enum class Reading : uint8_t { kForAnswer, kForWrite };
 
 // The live keys of a range that are in quarantine.
 struct RangeDamage {
@@ -59,9 +72,12 @@ class ReadView {
     ClockTrust* clock = nullptr;
     bool awaits_sync = true;     // Otherwise ReadResult::lsn is 0.
     const Gaps* gaps = nullptr;  // Null except for the clients of an edge.
-    bool reads_through = false;
-    // Returns kNone, kHeldBack or kCatchingUp. May be empty.
-    std::function<Shortfall()> find_lag = {};
+    gossip::DebtKind debt = gossip::DebtKind::kNone;
+    // In both cases the node is incomplete: it may lack any key.
+    bool is_blank = false;
+    bool lacks_records = false;
+    Behind behind = Behind::kRefused;
+    Reading reading = Reading::kForAnswer;
   };
 
   ReadView(Parts parts, absl::Time now)
@@ -70,11 +86,16 @@ class ReadView {
   absl::Time now() const { return now_; }
   // The clock by which this view judges expiry.
   const ReadClock& clock() const { return clock_; }
-  // Whether a call must first fetch its keys from a member: node/service/current_keys.h.
-  bool reads_through() const { return parts_.reads_through; }
+  // Whether a call must first fetch its keys from the members: node/service/current_keys.h.
+  bool reads_through() const {
+    return parts_.debt != gossip::DebtKind::kNone && parts_.behind != Behind::kAllowed;
+  }
+  Behind behind() const { return parts_.behind; }
+  // Returns this view for keys that WhenKeysAreCurrent has passed with `behind`.
+  ReadView With(Behind behind) const;
 
-  // Keys. A read is refused with UNAVAILABLE (MIRROR_INCOMPLETE, CLOCK_WRONG) or DATA_LOSS
-  // (RECORD_DAMAGED). Other errors are those of the engine's method of the same name.
+  // Keys. A read is refused with UNAVAILABLE (NODE_STALE, MIRROR_INCOMPLETE, CLOCK_WRONG) or
+  // DATA_LOSS (RECORD_DAMAGED). Other errors are those of the engine's method of the same name.
 
   absl::StatusOr<storage::ReadResult> Get(absl::string_view key) const;
   std::vector<absl::StatusOr<storage::ReadResult>> GetMany(absl::Span<const absl::string_view> keys,
@@ -95,8 +116,10 @@ class ReadView {
   absl::StatusOr<storage::ReadResult> Get(storage::Transaction& transaction,
                                           absl::string_view key) const;
 
-  // For answers that other members have a part in: refuses a key that a mirror has yet to bring.
+  // Refuses `key` if the node may lack it, and has no record that is good enough.
   absl::Status CheckKnown(absl::string_view key) const;
+  // Whether the entry of `key` is the last word on it, so that no Get is needed. Never waits.
+  bool IsKnown(absl::string_view key) const { return FindGap(key).ok(); }
   // Refuses conditions that would take a key for absent which Get refuses.
   absl::Status CheckConditions(absl::Span<const storage::Precondition> conditions) const;
 
@@ -115,8 +138,12 @@ class ReadView {
   absl::StatusOr<bool> SearchLostValues() const;
   // Adds what is in quarantine of `range` now to `damage`.
   absl::Status FindDamage(const storage::ListRange& range, RangeDamage& damage) const;
-  // Returns why the node may lack writes of any key. Never waits.
-  Shortfall lag() const { return parts_.find_lag ? parts_.find_lag() : Shortfall::kNone; }
+  // These two return why the node may lack writes of any key, or keys of `range`. They know nothing
+  // of the quarantine, and never wait.
+  Shortfall lag() const;
+  Shortfall ShortfallOf(const storage::ListRange& range) const;
+  gossip::DebtKind debt() const { return parts_.debt; }
+  bool lacks_records() const { return parts_.lacks_records; }
   // Whether `range` can be listed without a search through all keys.
   bool HasKeyIndex(const storage::ListRange& range) const;
   // Whether a key of that index may be listed without a look at its entry.

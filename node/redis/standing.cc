@@ -12,13 +12,13 @@ namespace {
 
 constexpr absl::Duration kStandingLife = absl::Milliseconds(50);
 
-bool MayHaveMore(const MemberState& member) {
-  // A node that starts does not know the phases at first, and its admission begins a new epoch.
-  const bool may_be_ready = member.phase == MemberPhase::kReady ||
-                            member.phase == MemberPhase::kUnknown ||
-                            member.phase == MemberPhase::kTransferring;
-  // A member that has agreed with this node may be waiting for the same third one.
-  return OffersPort(member) && may_be_ready && !member.last_agreed_at.has_value();
+bool IsOtherInReach(const MemberState& member) { return !member.self && member.reachable; }
+
+// Whether `member` could serve this node's Redis clients.
+bool CanTakeOver(const MemberState& member) {
+  return IsOtherInReach(member) && member.summary->redis_rules_crc != 0 &&
+         member.phase == MemberPhase::kReady &&
+         gossip::CanRelieve(member.conditions, gossip::Duty::kTakePinnedClients);
 }
 
 }  // namespace
@@ -34,7 +34,7 @@ absl::Status Standing::Check(const Service& service, absl::Time now) {
   return absl::OkStatus();
 }
 
-gossip::Fitness Standing::FitnessAt(const Service& service, absl::Time now) {
+gossip::Fitness Standing::FitnessAt(const Service& service, absl::Time now) const {
   gossip::Fitness fitness = service.replica->FitnessAt(now);
   Complete(service, fitness);
   if (const absl::Status own = check_certificate ? check_certificate(now) : absl::OkStatus();
@@ -45,21 +45,14 @@ gossip::Fitness Standing::FitnessAt(const Service& service, absl::Time now) {
   return fitness;
 }
 
-void Standing::Complete(const Service& service, gossip::Fitness& fitness) {
-  using Kind = gossip::Condition::Kind;
-  const bool is_behind = !is_in_group && absence.Look(service, steady_now());
+void Standing::Complete(const Service& service, gossip::Fitness& fitness) const {
   const std::shared_ptr<const ClusterView> cluster = service.replica->view();
   // Redis clients need only one node, which may be a non-voter, but must have a port.
   fitness.relieved.Set(gossip::Duty::kTakePinnedClients,
                        !is_in_group && absl::c_any_of(cluster->members, CanTakeOver));
-  if (!service.replica->has_peers()) return;
-  const bool is_arriving = !cluster->awaited.empty();
-  if (is_arriving && !ReachesMember(*cluster)) {
-    fitness.conditions.push_back({Kind::kLookingForPeers});
-  } else if (is_behind ||
-             (is_arriving && !is_in_group && absl::c_any_of(cluster->members, MayHaveMore))) {
-    fitness.conditions.push_back({Kind::kCatchingUp});
-  }
+  if (service.replica->has_peers() && !cluster->awaited.empty() &&
+      absl::c_none_of(cluster->members, IsOtherInReach))
+    fitness.conditions.push_back({gossip::Condition::Kind::kLookingForPeers});
 }
 
 }  // namespace slipstream::node::redis

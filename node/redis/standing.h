@@ -1,5 +1,5 @@
 // Standing: whether a node should send its Redis clients away. A node that is not fit for them
-// would give them old values, or refuse their writes. The table of conditions decides; this file
+// would refuse their reads or writes. The table of conditions decides; this file
 // adds what only the port knows.
 #ifndef SLIPSTREAM_NODE_REDIS_STANDING_H_
 #define SLIPSTREAM_NODE_REDIS_STANDING_H_
@@ -11,7 +11,6 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "gossip/condition.h"
-#include "node/redis/absence.h"
 #include "node/service/service.h"
 
 namespace slipstream::node::redis {
@@ -21,17 +20,15 @@ struct Standing {
   // Returns LOADING if the node is to send its clients away. It is asked before each turn.
   absl::Status Check(const Service& service, absl::Time now);
   // Returns the conditions that decide on that.
-  gossip::Fitness FitnessAt(const Service& service, absl::Time now);
-  // Adds whether the node lacks writes that its clients have made elsewhere, and whether another
-  // port could serve them. To be called at least once a second.
-  void Complete(const Service& service, gossip::Fitness& fitness);
+  gossip::Fitness FitnessAt(const Service& service, absl::Time now) const;
+  // Adds whether the node still looks for its peers, and whether another port could serve its
+  // clients.
+  void Complete(const Service& service, gossip::Fitness& fitness) const;
 
-  std::function<absl::Duration()> steady_now = absl::ZeroDuration;
   // Then its group decides where the clients go, and the ports of other members do not count.
   bool is_in_group = false;
   // Tells why peers refuse the node's certificate. It is empty without TLS.
   std::function<absl::Status(absl::Time)> check_certificate = {};
-  Absence absence = {};
   std::atomic<int64_t> passed_at_ms = 0;  // Unix time.
 };
 

@@ -62,7 +62,6 @@ Turn::Turn(PortParts* parts, const PostToLoop* post, UpdateContext* context, std
 Turn::~Turn() {
   if (pass_.reign != 0) parts_.shared.group->Leave(pass_);
   parts_.last_written.Note(writing_.last_written());
-  if (writing_.last_written().hlc != 0) parts_.standing.absence.NoteServing();
   if (!ended_.empty())
     parts_.shared.counts.turn_durations.Add(absl::AbsDuration(parts_.shared.Now() - began_at_));
 }
@@ -128,9 +127,8 @@ void Turn::AttemptUpdate(Update& update) {
     return update.Fail(NewPlanNeeded());
   running.unplanned_keys.clear();
   running.attempt(update);
-  // A node that fills has fetched only the keys of the plan.
-  if (!running.unplanned_keys.empty() && parts_.shared.service->Read().reads_through())
-    update.Fail(NewPlanNeeded());
+  // A node with a debt has fetched only the keys of the plan.
+  if (!running.unplanned_keys.empty() && update.has_only_named_keys()) update.Fail(NewPlanNeeded());
 }
 
 void Turn::AnnounceKey(const std::string& key, Update& update) {

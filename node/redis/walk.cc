@@ -1,5 +1,6 @@
 #include "node/redis/walk.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -17,6 +18,8 @@
 #include "node/redis/commands/listing.h"
 #include "node/redis/commands/rights.h"
 #include "node/redis/in_parts.h"
+#include "node/service/caught_up.h"
+#include "node/service/ranges/range_delete.h"
 
 namespace slipstream::node::redis {
 namespace {
@@ -29,11 +32,32 @@ class Walk : public std::enable_shared_from_this<Walk> {
 
   void Start() {
     const absl::Status status = Prepare();
-    status.ok() ? Step() : request_.turn.OnLoop(std::move(then_))(status);
+    if (!status.ok()) return request_.turn.OnLoop(std::move(then_))(status);
+    auto go_on = request_.turn.OnLoop(std::bind_front(&Walk::GoOn, shared_from_this()));
+    Consistency& reading = request_.turn.ConsistencyFor(Access::kRead);
+    if (!deletes()) return WhenCaughtUp(reading, std::move(go_on));
+    // A flush deletes what the node has. Only its end says if there may be more.
+    request_.turn.ConsistencyFor(Access::kWrite).set_allows_behind(true);
+    then_ = [&writing = request_.turn.ConsistencyFor(Access::kWrite),
+             then = std::move(then_)](const absl::Status& end) mutable {
+      writing.set_allows_behind(false);
+      then(end);
+    };
+    WhenReadyToDelete(reading, RangeOfAll(),
+                      [this, go_on = std::move(go_on)](absl::StatusOr<Shortfall> found) mutable {
+                        shortfall_ = found.value_or(Shortfall::kNone);
+                        go_on(found.status());
+                      });
   }
 
  private:
   bool deletes() const { return request_.spec.access == Access::kWrite; }
+
+  // Returns a range that holds all prefixes.
+  storage::ListRange RangeOfAll() const {
+    const auto [least, greatest] = std::ranges::minmax(prefixes_);
+    return {.first = least, .end = storage::RangeOfPrefix(greatest).end};
+  }
 
   absl::Status Prepare() {
     const Words rest = request_.words.subspan(1);
@@ -73,21 +97,31 @@ class Walk : public std::enable_shared_from_this<Walk> {
           const std::string after,
           is_known ? place_.key
                    : KeyLister::KeyOfCursor(listing_.wanted().cursor, prefix, parts_.shared));
-      lister_.emplace(&parts_.shared, prefix, after);
+      lister_.emplace(&parts_.shared, prefix, after,
+                      deletes() ? Behind::kAllowed : Behind::kRefused);
     }
     SLIP_ASSIGN_OR_RETURN(const std::vector<std::string> keys, lister_->Next(listing_.page_size()));
     request_.turn.Note({.lsn = lister_->lsn()});
-    // A flush first deletes all that it can.
-    completeness_.Update(lister_->completeness());
-    if (!deletes()) SLIP_RETURN_IF_ERROR(completeness_);
     SLIP_RETURN_IF_ERROR(Take(keys));
     if (lister_->is_done()) {
+      if (deletes()) SLIP_RETURN_IF_ERROR(FindDamaged(prefixes_.back()));
       lister_.reset();
       prefixes_.pop_back();
     } else if (listing_.is_scan()) {
       SLIP_ASSIGN_OR_RETURN(cursor_, lister_->Cursor());
     }
     return request_.turn.memory().HoldReply(listing_.names());
+  }
+
+  // No list gives them, and they would come back when they are healed.
+  absl::Status FindDamaged(const std::string& prefix) {
+    RangeDamage damage;
+    const ReadView view = parts_.shared.service->Read();
+    SLIP_RETURN_IF_ERROR(view.FindDamage(storage::RangeOfPrefix(prefix), damage));
+    if (damage.has_unnamed) shortfall_ = Shortfall::kDamage;
+    damaged_.assign(damage.keys.begin(), damage.keys.end());
+    has_deleted_ = has_deleted_ || !damaged_.empty();
+    return absl::OkStatus();
   }
 
   absl::Status Take(const std::vector<std::string>& keys) {
@@ -99,9 +133,10 @@ class Walk : public std::enable_shared_from_this<Walk> {
 
   void GoOn(const absl::Status& status) {
     if (!status.ok()) return then_(status);
+    if (!damaged_.empty()) return DeleteDamaged();
     if (!doomed_.keys.empty()) return DeletePage();
     if (!prefixes_.empty() && !cursor_.has_value()) return Step();
-    if (!completeness_.ok()) return then_(completeness_);
+    if (shortfall_ != Shortfall::kNone) return then_(CheckAllDeleted(shortfall_));
     Answer(request_.reply);
     deletes() && !has_deleted_ ? AwaitEarlierDeletes() : then_(status);
   }
@@ -123,6 +158,16 @@ class Walk : public std::enable_shared_from_this<Walk> {
       for (; index < end; ++index) keys.Delete(names[index]);
     };
     RunInParts(request_.turn, std::exchange(doomed_, {.access = Access::kWrite}), {attempt},
+               std::bind_front(&Walk::AwaitDeletes, shared_from_this()));
+  }
+
+  void DeleteDamaged() {
+    const auto attempt = [names = damaged_](Update& update, size_t index, size_t end) {
+      for (; index < end; ++index) update.Delete(names[index]);
+    };
+    Plan plan{.keys = {damaged_.begin(), damaged_.end()}, .access = Access::kWrite};
+    damaged_.clear();
+    RunInParts(request_.turn, std::move(plan), {attempt},
                std::bind_front(&Walk::AwaitDeletes, shared_from_this()));
   }
 
@@ -148,7 +193,8 @@ class Walk : public std::enable_shared_from_this<Walk> {
   absl::optional<uint64_t> cursor_;
   Plan doomed_{.access = Access::kWrite};
   bool has_deleted_ = false;
-  absl::Status completeness_;
+  std::vector<std::string> damaged_;        // Of a flush, as `doomed_`.
+  Shortfall shortfall_ = Shortfall::kNone;  // Why a flush may leave keys.
 };
 
 }  // namespace

@@ -47,6 +47,8 @@ class Calls {
   void MoveTo(Outbox& outbox);
   // Ignores the reply to a call whose conversation has ended. No id is given twice.
   void OnReply(Reply<PeerResponse> reply);
+  // Later calls have greater ids.
+  CallId last_call_id() const { return last_call_id_; }
 
  private:
   friend class Conversation;

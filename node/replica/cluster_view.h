@@ -17,6 +17,8 @@
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "base/version.h"
+#include "gossip/marks/debt.h"
+#include "gossip/marks/debt_kind.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/token.h"
@@ -37,7 +39,7 @@ struct Voters {
   Scope scope = {};                            // The epoch for which this list is valid.
 };
 
-// Whom a node that is filling or stale asks before it reads a key.
+// Whom a node with a debt asks before it reads a key.
 struct ReadSources {
   struct Peer {
     std::string endpoint;
@@ -45,11 +47,14 @@ struct ReadSources {
     gossip::Token marks;
   };
 
-  bool are_none() const { return peers.empty() && !are_expected; }
-
   std::vector<Peer> peers = {};
-  Scope scope = {};           // With a floor if the node is stale.
-  bool are_expected = false;  // There is no peer yet, but the node is about to meet its cluster.
+  // Each of these must answer, or a peer whose marks cover what is owed to it.
+  std::vector<gossip::MemberWrites> owed = {};
+  Scope scope = {};  // With a floor if the node is stale.
+  // The node is filling or stale and the peers are intact, so a key that they lack is absent.
+  bool can_vouch = false;
+  bool are_expected = false;  // Such a peer is in sight, but cannot be asked yet.
+  bool is_founding = false;   // The node is blank, and its cluster may be founded in a moment.
 };
 
 struct ClusterView {
@@ -83,6 +88,9 @@ struct ClusterView {
   std::vector<gossip::NodeId> repairs_with;
   gossip::Duties relieved = {};  // As gossip::FindRelief.
   ReadSources read_sources = {};
+  gossip::DebtKind debt = gossip::DebtKind::kNone;
+  bool is_blank = false;          // It has never had the keys of its cluster.
+  bool may_have_orphans = false;  // It holds writes beyond its marks whose writer is away.
 };
 
 // Thread-safe.

@@ -132,6 +132,7 @@ void HeartbeatExchange::OnHeartbeat(gossip::NodeId node_id, CallId call_id,
   }
   const gossip::PeerMarks::Heard heard = state_.peer_marks.OnHeartbeat(node_id, call_id, heartbeat);
   if (heard == gossip::PeerMarks::Heard::kIgnored) return;
+  state_.debt.OnHeartbeat(heartbeat, call_id, now);
   // A floor above this node's stable mark may stand for own writes that the peer never got. And
   // a non-voter may be cut off, removed and made to discard together with this node.
   if (heartbeat.heads.floor() <= state_.store.ledger().stable() &&
@@ -142,7 +143,6 @@ void HeartbeatExchange::OnHeartbeat(gossip::NodeId node_id, CallId call_id,
   if (heard == gossip::PeerMarks::Heard::kFirst) {
     state_.last_meeting = now;
     state_.plan.OnMet(node_id, heartbeat.heads);
-    state_.arrival.OnMet(node_id, heartbeat.heads);
     Ask(node_id).has_news = true;
   }
   // Among few members, the peer's own next exchange tells it as soon.

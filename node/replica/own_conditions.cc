@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "gossip/marks/told_conditions.h"
-#include "storage/io/disk_full.h"
 
 namespace slipstream::node {
 namespace {
@@ -32,38 +31,29 @@ uint64_t CountKeysBehind(const MemberState& peer, uint64_t key_count, absl::Time
   return std::max(peer.differing_key_count, surplus);
 }
 
-void AddLag(ReplicaStore& store, const ClusterView& view, absl::Time now,
-            std::vector<gossip::Condition>& conditions) {
+// Says how far the node has come.
+void AddDebt(ReplicaStore& store, const ClusterView& view, absl::Time now,
+             std::vector<gossip::Condition>& conditions) {
   if (!store.ledger().votes() && !HasBeenLevelWithAll(view))
     conditions.push_back({ConditionKind::kRecovering});
-  if (const MemberState* ahead = PeerAheadOfFullDisk(store, view)) {
-    const uint64_t own_count = store.tree().leaf_count();
-    const uint64_t count = std::max(ahead->summary->key_count, own_count + 1) - own_count;
-    return conditions.push_back(
-        {ConditionKind::kFarBehind, absl::StrCat(count, " keys from ", ahead->endpoint)});
-  }
-  // Otherwise it is the peer that lacks what differs.
-  if (!view.heartbeat.is_catching_up && !view.heartbeat.needs_repair) return;
+  const ReadSources& sources = view.read_sources;
+  const bool expects_help = view.debt == gossip::DebtKind::kUnknown || sources.can_vouch ||
+                            sources.are_expected || sources.is_founding;
+  if (view.is_blank && !expects_help) conditions.push_back({ConditionKind::kBlank});
+  if (!IsBehind(view.debt) || store.floors().is_stale()) return;
   for (const MemberState& member : view.members) {
     const uint64_t count = CountKeysBehind(member, store.tree().leaf_count(), now);
     if (count <= kBehindKeysMax) continue;
     return conditions.push_back(
         {ConditionKind::kFarBehind, absl::StrCat(count, " keys from ", member.endpoint)});
   }
+  conditions.push_back({ConditionKind::kCatchingUp,
+                        sources.peers.empty()
+                            ? "it has yet to hear what its peers have"
+                            : absl::StrCat("it lacks writes of ", sources.peers[0].endpoint)});
 }
 
 }  // namespace
-
-const MemberState* PeerAheadOfFullDisk(ReplicaStore& store, const ClusterView& view) {
-  if (store.disk().state() != gossip::DiskState::kFull) return nullptr;
-  for (const MemberState& member : view.members) {
-    if (member.self || !member.reachable || !member.summary.has_value()) continue;
-    if (member.summary->key_count > store.tree().leaf_count() ||
-        storage::IsDiskFull(member.repair_error))
-      return &member;
-  }
-  return nullptr;
-}
 
 std::vector<gossip::Condition> OwnConditions(ReplicaStore& store, const ClusterView& view,
                                              absl::Time now) {
@@ -82,7 +72,7 @@ std::vector<gossip::Condition> OwnConditions(ReplicaStore& store, const ClusterV
   if (!view.removal.ok())
     conditions.push_back({ConditionKind::kRemoved, std::string(view.removal.message())});
   if (!view.awaited.empty()) conditions.push_back({ConditionKind::kArriving, view.awaited});
-  AddLag(store, view, now, conditions);
+  AddDebt(store, view, now, conditions);
   return conditions;
 }
 

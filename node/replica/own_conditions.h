@@ -18,11 +18,7 @@ namespace slipstream::node {
 inline constexpr uint64_t kBehindKeysMax = 1000;
 inline constexpr absl::Duration kBehindTimeMax = absl::Minutes(1);
 
-// Returns a peer with writes that this node lacks, if its disk is full; else null. However few they
-// are, it cannot take them.
-const MemberState* PeerAheadOfFullDisk(ReplicaStore& store, const ClusterView& view);
-
-// Returns those and all others but the clock's, at the wall clock's time `now`.
+// Returns all conditions but the clock's, at the wall clock's time `now`.
 std::vector<gossip::Condition> OwnConditions(ReplicaStore& store, const ClusterView& view,
                                              absl::Time now);
 

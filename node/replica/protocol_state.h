@@ -16,6 +16,7 @@
 #include "gossip/gossip.h"
 #include "gossip/marks/arrival.h"
 #include "gossip/marks/catch_up_plan.h"
+#include "gossip/marks/debt.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/peer_marks.h"
 #include "gossip/marks/round.h"
@@ -122,7 +123,8 @@ struct ProtocolState {
   gossip::Succession succession{&epoch};
   gossip::Waits waits{store.engine().actor(), &peer_marks, &store.ledger(), &window,
                       options.clock_skew_max};
-  gossip::Arrival arrival{store.engine().actor(), &peer_marks, &store.ledger(), &round};
+  gossip::Debt debt{&peer_marks, &store.ledger()};
+  gossip::Arrival arrival{store.engine().actor(), &peer_marks, &store.ledger(), &round, &debt};
   BulkCopy bulk_copy = {};
   // When a peer last appeared; at first, when this node started.
   absl::Time last_meeting = absl::InfiniteFuture();

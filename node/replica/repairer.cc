@@ -247,6 +247,7 @@ void Repairer::Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time 
   catch_up_.emplace(&state_, source, purpose, now,
                     RepairRun::Inheritance{.sampled = std::exchange(peers_[source].sampled, {})});
   catch_up_round_ = state_.round.number();
+  state_.debt.OnCatchUpBegun(source);
   lost_at_begin_ = state_.store.clock_trust().lost();
   const gossip::PeerMarks::Peer& peer = *state_.peer_marks.Find(source);
   source_ = gossip::Believed(state_.peer_marks, peer);
@@ -264,8 +265,8 @@ void Repairer::EndCatchUp(const Repair::Outcome& outcome, absl::Time now) {
                       state_.repair_interval());
   if (storage::IsDiskFull(outcome.error) && !outcome.was_of_use)
     rests_until_ = now + kRestPerSearch * (now - catch_up_->began_at());
-  if (!outcome.shortfall.ok()) state_.arrival.OnExhausted(node_id);
   if (outcome.error.ok()) {
+    state_.debt.OnFetchedAll(node_id, outcome.has_marks);
     peers_.at(node_id).held_back_record_count =
         catch_up_->progress().traffic.held_back_record_count;
     if (catch_up_->purpose() == Repair::Purpose::kHealing) OnAskedForLost(node_id);

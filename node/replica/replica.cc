@@ -381,7 +381,29 @@ absl::Status Replica::CheckLevel(gossip::Level level) const {
   return level == gossip::Level::kOne ? absl::OkStatus() : protocol_->view()->Check(level);
 }
 
-bool Replica::reads_through() const { return protocol_->reads_through(); }
+gossip::DebtKind Replica::DebtAt(absl::Time wall) const { return protocol_->debtor().DebtAt(wall); }
+
+bool Replica::is_blank() const { return protocol_->debtor().is_blank(); }
+
+void Replica::Owe(gossip::MemberWrites writes) { protocol_->debtor().Owe(std::move(writes)); }
+
+void Replica::NoteSoftWaitInVain() { protocol_->debtor().NoteSoftWaitInVain(); }
+
+gossip::Token Replica::OrphansOf(const gossip::Token& token) const {
+  gossip::Token orphans;
+  if (!protocol_->debtor().may_have_orphans() || store_->ledger().Covers(token)) return orphans;
+  const std::shared_ptr<const ClusterView> view = protocol_->view();
+  const gossip::Token ahead = store_->ledger().ahead();
+  for (const base::Version& version : token) {
+    const auto has_written = [&version](const MemberState& member) {
+      return member.reachable && member.summary->actor == version.actor;
+    };
+    if (ahead.Covers(version) && !store_->ledger().Covers({version}) &&
+        std::ranges::none_of(view->members, has_written))
+      orphans.Add(version);
+  }
+  return orphans;
+}
 
 std::shared_ptr<const ClusterView> Replica::view() const { return protocol_->view(); }
 

@@ -33,6 +33,8 @@
 #include "base/random.h"
 #include "gossip/clock_check.h"
 #include "gossip/condition.h"
+#include "gossip/marks/debt.h"
+#include "gossip/marks/debt_kind.h"
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/token.h"
@@ -131,8 +133,13 @@ class Replica {
   bool outruns_peers() const;
   // As PeerMarks::Check. ONE can be had if the node may read.
   absl::Status CheckLevel(gossip::Level level) const;
-  // Whether the node is filling or stale, and has a member to ask or expects one. Takes no lock.
-  bool reads_through() const;
+  // As Debtor's methods. The last two set has_outgoing.
+  gossip::DebtKind DebtAt(absl::Time wall) const;
+  bool is_blank() const;
+  void Owe(gossip::MemberWrites writes);
+  void NoteSoftWaitInVain();
+  // Returns the versions of `token` that the marks do not cover, and whose writer is away.
+  gossip::Token OrphansOf(const gossip::Token& token) const;
   // What the protocol has last published. It tells a read whom to ask.
   std::shared_ptr<const ClusterView> view() const;
   // What this node may sign at level SERIAL now.

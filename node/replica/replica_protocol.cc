@@ -31,7 +31,6 @@
 #include "node/replica/cluster_view.h"
 #include "node/replica/epoch_report.h"
 #include "node/replica/protocol_state.h"
-#include "node/replica/read_sources.h"
 #include "node/store/replica_store.h"
 #include "node/store/scope.h"
 #include "storage/io/shared_thread.h"
@@ -126,6 +125,7 @@ void ReplicaProtocol::Tick(absl::Time now, Outbox& outbox) {
   state_.busy_step = ++step_count_;
   // Cleared before anything is looked at: what comes meanwhile sets it again.
   state_.is_tick_due = false;
+  debtor_.BeginStep(MomentAt(now));
   epochs_.Tick(now);
   changer_.Tick(now);
   roots_.Tick(now);
@@ -140,13 +140,14 @@ absl::Time ReplicaProtocol::next_tick() const {
   if (state_.has_changed) return absl::InfinitePast();
   return std::min({roots_.next_tick(), heartbeats_.next_tick(), pusher_.next_tick(),
                    repairer_.next_tick(), state_.waits.next_deadline(), forwarder_.next_tick(),
-                   next_review()});
+                   debtor_.next_tick(), state_.debt.next_review(), next_review()});
 }
 
 void ReplicaProtocol::OnReply(CallId call_id, absl::StatusOr<PeerResponse> response,
                               const WireBytes& bytes, absl::Time now, Outbox& outbox) {
   const storage::SharedThread shared("the protocol");
   state_.busy_step = ++step_count_;
+  debtor_.BeginStep(MomentAt(now));
   state_.calls.OnReply(
       {.call_id = call_id, .response = std::move(response), .bytes = bytes, .at = MomentAt(now)});
   Advance(now, outbox);
@@ -157,6 +158,7 @@ void ReplicaProtocol::SetPeers(const std::vector<std::string>& endpoints, absl::
   seating_.Settle(now);
   state_.has_changed = true;
   state_.newcomers.Tick(now);
+  debtor_.Review(MomentAt(now));
   Publish(now);
 }
 
@@ -176,6 +178,7 @@ bool ReplicaProtocol::Enter(const gossip::Epoch& epoch, gossip::Delivery deliver
   confirmer_.OnNewEpoch();
   pusher_.OnMembersChanged();
   sure_term_.OnNewEpoch();
+  debtor_.Review(MomentAt(now));
   Publish(now);
   return true;
 }
@@ -186,13 +189,15 @@ void ReplicaProtocol::Advance(absl::Time now, Outbox& outbox) {
   pusher_.Advance(now);
   state_.store.set_transit_bytes(pusher_.memory_bytes() + repairer_.memory_bytes());
   confirmer_.Advance(MomentAt(now));
-  if (now >= next_review() || state_.own.disk != state_.store.disk().state())
+  if (now >= next_review() || state_.own.disk != state_.store.disk().state() ||
+      state_.debt.HasPaidSome())
     state_.has_changed = true;
   // A repair that ends calls for another review.
   do {
     if (std::exchange(state_.has_changed, false)) Review(now);
     repairer_.Advance(MomentAt(now));
   } while (state_.has_changed);
+  debtor_.EndStep(MomentAt(now));
   waiter_.Advance(now, outbox.answers);
   forwarder_.Advance(now, outbox.answers);
   heartbeats_.Advance(now);
@@ -212,6 +217,7 @@ void ReplicaProtocol::Review(absl::Time now) {
   sure_term_.Review(now);
   state_.round.Review(now, state_.newcomers.any() ? absl::InfiniteDuration()
                                                   : kOrphanCycles * state_.gossiper.cycle());
+  debtor_.Review(MomentAt(now));
   repairer_.BeginCatchUp(now);
   if (TakesPart(state_.phase)) state_.arrival.Review(now);
   if (state_.phase == gossip::Phase::kOutside) state_.arrival.ReviewOutside(now);
@@ -248,8 +254,8 @@ void ReplicaProtocol::Publish(absl::Time now) {
       .disputed = seating_.disputed(),
       .heartbeat = OwnHeartbeat(),
       .repairs_with = state_.gossiper.RepairsWith(),
-      .relieved = relieved,
-      .read_sources = FindReadSources(state_, now)};
+      .relieved = relieved};
+  debtor_.Describe(now, view);
   for (const gossip::Seat& seat : state_.epoch.seats) view.writers.insert(seat.node_id);
   for (const gossip::Member& member : state_.members().all()) {
     if (const absl::Status copy = CheckNoCopy(member, state_); !copy.ok()) {
@@ -280,8 +286,8 @@ void ReplicaProtocol::Publish(absl::Time now) {
   state_.store.feed().SetView(ViewForWatchers(state_, view));
   if (!IsNoNews(state_.view.Get()->heartbeat, view.heartbeat, state_)) heartbeats_.TellAll();
   const bool is_removed = !view.removal.ok();
-  reads_through_ = !view.read_sources.are_none();
   state_.view.Set(std::move(view));
+  debtor_.Publish(*state_.view.Get());
   is_removed_ = is_removed;
 }
 
@@ -498,6 +504,7 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::AnswerInScope(PeerRequest request,
   if (pushed.ok() && state_.clock.is_trusted())
     pushed->trusted_clock_ms = std::max<int64_t>(absl::ToUnixMillis(wall), 0);
   waiter_.OnMarksRisen();
+  debtor_.OnMarksRisen();
   store.feed().Wake();
   return pushed;
 }

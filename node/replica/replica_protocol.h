@@ -29,6 +29,7 @@
 #include "node/replica/cluster_view.h"
 #include "node/replica/confirmer.h"
 #include "node/replica/contact_keeper.h"
+#include "node/replica/debtor.h"
 #include "node/replica/epoch_exchange.h"
 #include "node/replica/forwarder.h"
 #include "node/replica/heartbeat_exchange.h"
@@ -76,12 +77,12 @@ class ReplicaProtocol {
   const Repairer& repairer() const { return repairer_; }
   MemberChanger& changer() { return changer_; }
   Waiter& waiter() { return waiter_; }
+  Debtor& debtor() { return debtor_; }
   Forwarder& forwarder() { return forwarder_; }
   Confirmer& confirmer() { return confirmer_; }
 
   std::shared_ptr<const ClusterView> view() const { return state_.view.Get(); }
   bool is_tick_due() const { return state_.is_tick_due.load(std::memory_order_acquire); }
-  bool reads_through() const { return reads_through_.load(); }
   // The next methods run on each write, so they take no lock. has_peers is true if some
   // endpoint is not known to lead to this node.
   bool has_peers() const { return has_peers_.load(std::memory_order_relaxed); }
@@ -139,6 +140,7 @@ class ReplicaProtocol {
                        .epochs = &epochs_,
                        .changer = &changer_}};
   Waiter waiter_{&state_, &pusher_};
+  Debtor debtor_{&state_};
   Forwarder forwarder_{&state_};
   Confirmer confirmer_{&state_};
   SureTerm sure_term_{&state_};
@@ -149,7 +151,6 @@ class ReplicaProtocol {
   uint64_t step_count_ = 0;
   std::atomic<bool> has_peers_ = false;
   std::atomic<bool> is_removed_ = false;
-  std::atomic<bool> reads_through_ = false;
   std::atomic<bool> is_cut_off_ = false;
   std::atomic<bool> has_sound_majority_ = false;
   std::atomic<bool> was_cut_off_lately_ = false;

@@ -34,6 +34,9 @@ namespace slipstream::node {
 
 using gossip::Newcomer;
 
+// A process that has not run for so long has stood still.
+inline constexpr absl::Duration kStallMin = absl::Milliseconds(750);
+
 // A request to a peer. Every call is answered once with OnReply, by the peer's response or by an
 // error (DEADLINE_EXCEEDED after `timeout`, UNAVAILABLE).
 struct PeerCall {

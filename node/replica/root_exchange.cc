@@ -186,6 +186,8 @@ void RootExchange::OnFailed(const gossip::Member& member, const Reply<ExchangeRo
     if (absl::IsDeadlineExceeded(error)) clock.OnSilence();
   });
   state_.gossiper.OnExchangeFailed(member.endpoint, error);
+  if (state_.debt.OnSilence(member.node_id(), reply.call_id))
+    state_.gossiper.HurryExchange(member, reply.at.now);
   listeners_.on_members_changed();
 }
 

@@ -181,6 +181,7 @@ void Seating::NoteNewCluster(gossip::Entry entry, MembersFile& file) const {
   file.is_merging = is_foreign && engine.appended_lsn() != 0;
   // Any other directory may be an old disk of that cluster, which was right up to its own floor.
   file.stable = is_foreign || state_.store.floors().is_stale() ? 0 : engine.floor().hlc;
+  if (file.is_pristine && entry != gossip::Entry::kFound) file.is_blank = true;
   file.has_lost_epoch = false;
   file.ready_in = 0;
   // The node has not been removed from the cluster that it leaves.
@@ -319,6 +320,7 @@ void Seating::ReviewTransfer(absl::Time now) {
   const base::Hlc window_end = std::max(own.window_end, transfer_->window_end());
   const auto note_ready = [=](MembersFile& file) {
     file.ready_in = number;
+    file.is_blank = false;
     file.window_end = std::max(file.window_end, window_end);
   };
   if (!is_durable || !state_.store.members().Change(note_ready).ok()) {

@@ -29,6 +29,7 @@ void Waiter::Advance(absl::Time now, gossip::Answers& answers) {
   const bool is_awaited = state_.clock.is_awaited();
   const bool is_wrong = state_.clock.trust() == gossip::ClockStanding::Trust::kWrong;
   state_.waits.set_clock(is_awaited ? Clock::kAwaited : is_wrong ? Clock::kWrong : Clock::kUsable);
+  state_.waits.set_debt(view->debt);
   state_.waits.Settle(
       now, [&view](gossip::Level level) { return view->Check(level); }, answers);
   wait_count_ -= count_before - state_.waits.size();

@@ -74,7 +74,8 @@ void Explain(const Serving& serving, absl::string_view key, absl::Duration timeo
     return call->FinishWith(status);
   if (const absl::Status status = call->grants().CheckKey(key, Access::kRead); !status.ok())
     return call->FinishWith(status);
-  if (const absl::Status status = serving.service->Read().CheckKnown(key); !status.ok())
+  if (const absl::Status status = serving.service->Read(Behind::kVouched).CheckKnown(key);
+      !status.ok())
     return call->FinishWith(status);
   const ReadVersionsRequest request{.key_ids = {base::KeyIdOf(key)}};
   const auto question = std::make_shared<Question>(call, response);

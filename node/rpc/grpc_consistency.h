@@ -55,11 +55,12 @@ class GrpcConsistency final : private Client, public Consistency {
   // level SERIAL in a call of many keys.
   absl::Status ReadLevel(v1::Level level, Use use, Keys keys = Keys::kMany);
   template <typename Request>
-  absl::Status Read(const Request& request, Use use, Keys keys = Keys::kMany) {
+  absl::Status ReadRequest(const Request& request, Use use, Keys keys = Keys::kMany) {
     if (use == Use::kWrite) SLIP_RETURN_IF_ERROR(CheckArrival());
     if constexpr (requires { request.level(); }) {
       SLIP_RETURN_IF_ERROR(ReadLevel(request.level(), use, keys));
     }
+    if constexpr (requires { request.allow_behind(); }) set_allows_behind(request.allow_behind());
     return SetToken(request.token());
   }
 

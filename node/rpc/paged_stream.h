@@ -20,6 +20,7 @@
 #include "node/rpc/grpc_consistency.h"
 #include "node/rpc/grpc_served_call.h"
 #include "node/rpc/serving.h"
+#include "node/service/caught_up.h"
 #include "node/service/ranges/step_size.h"
 #include "node/threads/call_gate.h"
 #include "node/threads/client_watch.h"
@@ -43,8 +44,9 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
   void Start(const Request& request) {
     absl::Status status = call_.Admit(*serving_.gate);
     if (status.ok()) status = serving_.listings->Add(this);
+    consistency_.set_allows_behind(request.allow_behind());
     if (status.ok()) status = Prepare(request);
-    if (status.ok()) status = consistency_.Read(request, UseOf(call_.method()));
+    if (status.ok()) status = consistency_.ReadRequest(request, UseOf(call_.method()));
     if (!status.ok()) return FinishWith(status);
     WhenReady([this](const absl::Status& met) { met.ok() ? MakeNext() : FinishWith(met); });
   }
@@ -75,7 +77,7 @@ class PagedStream : public grpc::ServerWriteReactor<Response>, public WatchedCal
   // Checks the request, which is gone afterwards.
   virtual absl::Status Prepare(const Request& request) = 0;
   // Runs `then` when the first response may be made.
-  virtual void WhenReady(Then then) { consistency_.WhenMet(std::move(then)); }
+  virtual void WhenReady(Then then) { WhenCaughtUp(consistency_, std::move(then)); }
   // Fills the next response, which is empty; looks at `visited_max` entries at most, about.
   virtual absl::StatusOr<CallStep> Make(size_t visited_max, Response& response) = 0;
   // What the stream keeps in memory between two responses.

@@ -205,7 +205,7 @@ class PipelineStream final : public PipelineReactor, public DrainableStream {
     while (has_more) {
       auto group = std::make_unique<Group>(serving_.service, &call_);
       const absl::Status status =
-          group->consistency.Read(request_->message, Consistency::Use::kWrite);
+          group->consistency.ReadRequest(request_->message, Consistency::Use::kWrite);
       GroupRun& run = group->run.emplace(&group->consistency, std::move(request_->operations));
       if (!status.ok()) {
         run.Refuse(status);

@@ -63,7 +63,7 @@ class ScanStream final : public PagedStream<v1::ScanRequest, v1::ScanResponse> {
   absl::Status Prepare(const v1::ScanRequest& request) override {
     SLIP_RETURN_IF_ERROR(CheckBoundSize("prefix", request.prefix(), limits()));
     prefix_ = request.prefix();
-    scan_.emplace(serving().service, storage::RangeOfPrefix(prefix_));
+    scan_.emplace(serving().service, storage::RangeOfPrefix(prefix_), consistency().behind());
     keys_only_ = request.keys_only();
     if (!request.page_token().empty()) {
       SLIP_ASSIGN_OR_RETURN(after_, ParsePageToken(request.page_token(), prefix_));

@@ -122,6 +122,7 @@ class TransactionStream final
     switch (request_.step_case()) {
       case v1::TransactionRequest::kBegin:
         SLIP_RETURN_IF_ERROR(consistency_.SetToken(request_.begin().token()));
+        consistency_.set_allows_behind(request_.begin().allow_behind());
         return Step{.kind = Step::Kind::kBegin};
       case v1::TransactionRequest::kOperation: {
         const Operation operation = OperationOf(request_.operation());

@@ -120,7 +120,7 @@ grpc::ServerUnaryReactor* StartKeyCall(const Serving& serving, grpc::CallbackSer
   return StartCall(serving, context, method, request_bytes + request.token().size(),
                    [&](UnaryCall* call) {
                      const absl::Status status =
-                         call->consistency().Read(request, UseOf(method), KeysOf(method));
+                         call->consistency().ReadRequest(request, UseOf(method), KeysOf(method));
                      status.ok() ? handle(call) : call->FinishWith(status);
                    });
 }

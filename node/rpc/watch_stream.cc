@@ -131,6 +131,7 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
 
   void Start(const v1::WatchRequest& request) {
     request_ = &request;
+    consistency_.set_allows_behind(request.allow_behind());
     absl::StatusOr<WatchPlan> plan = Enter(request);
     if (!plan.ok()) return FinishWith(plan.status());
     serving_.streams->Add(this);
@@ -220,7 +221,7 @@ class WatchStream final : public grpc::ServerWriteReactor<v1::WatchResponse>,
     if (is_cancelled_) return absl::CancelledError("the client is gone");
     if (serving_.watcher_gate->draining()) return DrainingError();
     SLIP_RETURN_IF_ERROR(call_.Recheck());
-    const ReadView view = serving_.service->Read();
+    const ReadView view = consistency_.Read();
     const absl::Time now = view.now();
     SLIP_ASSIGN_OR_RETURN(const WatchPage page, watcher_->Next(view));
     SLIP_RETURN_IF_ERROR(HoldExpiryBytes());

@@ -17,6 +17,9 @@
 namespace slipstream::node {
 namespace {
 
+// A client should soon try another node, and slipctl bears two seconds of silence.
+constexpr absl::Duration kDebtWaitMax = absl::Seconds(1);
+
 // Ends with the first voters whose marks this node covers. So one whose writes it cannot get, as
 // they are dated in the future, holds nothing up. Shared by its calls, which may outlast its end.
 // Thread-safe.
@@ -103,13 +106,37 @@ void PollMarks(Consistency& consistency, Then then) {
   }
 }
 
+// Runs `then` with OK, whether or not the debt is paid by then.
+void AwaitDebt(const Consistency& consistency, Then then) {
+  const Service& service = consistency.service();
+  const gossip::DebtKind debt = service.replica->DebtAt(service.host->Now());
+  if (!IsBehind(debt) || consistency.behind() == Behind::kAllowed) return then(absl::OkStatus());
+  gossip::Wait payment{.timeout = std::min(consistency.Patience() / 2, kDebtWaitMax),
+                       .debt_max = gossip::DebtKind::kSoft,
+                       .done = [then = std::move(then)](const absl::Status&, auto) mutable {
+                         then(absl::OkStatus());
+                       }};
+  if (debt != gossip::DebtKind::kUnknown) return service.Await(std::move(payment));
+  // A node that finds nobody serves, so the call must not end before that is known.
+  auto go_on = [&consistency, payment = std::move(payment)](const absl::Status&, auto) mutable {
+    payment.timeout = std::min(payment.timeout, consistency.Patience() / 2);
+    consistency.service().Await(std::move(payment));
+  };
+  service.Await(
+      {.timeout = consistency.Patience(), .needs_known_debt = true, .done = std::move(go_on)});
+}
+
 }  // namespace
 
 void WhenCaughtUp(Consistency& consistency, Then then) {
-  if (consistency.level() == gossip::Level::kOne) return consistency.WhenMet(std::move(then));
-  consistency.WhenMet([&consistency, then = std::move(then)](const absl::Status& met) mutable {
-    met.ok() ? PollMarks(consistency, std::move(then)) : then(met);
-  });
+  Then await_debt = [&consistency, then = std::move(then)](const absl::Status& status) mutable {
+    status.ok() ? AwaitDebt(consistency, std::move(then)) : then(status);
+  };
+  if (consistency.level() == gossip::Level::kOne) return consistency.WhenMet(std::move(await_debt));
+  consistency.WhenMet(
+      [&consistency, then = std::move(await_debt)](const absl::Status& met) mutable {
+        met.ok() ? PollMarks(consistency, std::move(then)) : then(met);
+      });
 }
 
 }  // namespace slipstream::node

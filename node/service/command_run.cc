@@ -58,11 +58,13 @@ absl::StatusOr<int64_t> Sum(absl::string_view text, int64_t by) {
 // One try of a command, all of it at one time of the clock. Not thread-safe.
 class Attempt {
  public:
-  Attempt(const Service* service, const Command* command, const gossip::Lead& lead, Polled polled)
+  Attempt(const Service* service, const Command* command, const gossip::Lead& lead, Polled polled,
+          Behind behind)
       : service_(*service),
         command_(*command),
         lead_(lead),
-        lacks_poll_(lead.term != 0 && polled == Polled::kNo) {}
+        lacks_poll_(lead.term != 0 && polled == Polled::kNo),
+        view_(service->Read(behind, Reading::kForWrite)) {}
 
   // ABORTED (TRANSACTION_CONFLICT) if another write has come in between.
   absl::StatusOr<Effect> Run() {
@@ -198,7 +200,7 @@ class Attempt {
   const Command& command_;
   const gossip::Lead lead_;
   const bool lacks_poll_;
-  const ReadView view_ = service_.Read();
+  const ReadView view_;
   const absl::Time now_ = view_.now();
   storage::ReadResult read_;
   bool is_tombstone_ = false;  // Else a key that was not found has no entry, or has expired.
@@ -251,9 +253,9 @@ absl::Status CheckCommand(const Command& command, const storage::Limits& limits)
 }
 
 absl::StatusOr<Effect> RunCommand(const Service& service, const Command& command,
-                                  const gossip::Lead& lead, Polled polled) {
+                                  const gossip::Lead& lead, Polled polled, Behind behind) {
   for (int tries = 0; tries < kCommandTriesMax; ++tries) {
-    absl::StatusOr<Effect> effect = Attempt(&service, &command, lead, polled).Run();
+    absl::StatusOr<Effect> effect = Attempt(&service, &command, lead, polled, behind).Run();
     if (!IsConflict(effect.status())) return effect;
   }
   return base::WithReason(absl::ResourceExhaustedError("other writes kept changing the key"),

@@ -55,7 +55,8 @@ absl::Status CheckCommand(const Command& command, const storage::Limits& limits)
 // term. After an error the key is as it was: OUT_OF_RANGE if the window has passed; others as
 // Replica::Transact.
 absl::StatusOr<Effect> RunCommand(const Service& service, const Command& command,
-                                  const gossip::Lead& lead, Polled polled = Polled::kNo);
+                                  const gossip::Lead& lead, Polled polled = Polled::kNo,
+                                  Behind behind = Behind::kRefused);
 
 }  // namespace slipstream::node
 

@@ -12,6 +12,7 @@
 #include "gossip/marks/waits.h"
 #include "gossip/peer_table.h"
 #include "node/service/field_error.h"
+#include "node/service/held_orphans.h"
 #include "node/service/range_mark.h"
 
 namespace slipstream::node {
@@ -39,8 +40,9 @@ absl::Status Consistency::SetToken(absl::string_view text) {
 }
 
 void Consistency::SetToken(gossip::Token token) {
-  given_ = WithoutRangeMark(std::move(token));
-  token_ = given_;
+  ResolvedToken resolved = ResolveHolders(*service_.replica, WithoutRangeMark(std::move(token)));
+  given_ = std::move(resolved.awaited);
+  token_ = std::move(resolved.writes);
 }
 
 void Consistency::SetLevel(absl::optional<gossip::Level> level, Use use) {
@@ -144,7 +146,13 @@ void Consistency::WhenAllReadReached(storage::Lsn lsn, Then then) {
   } while (!all->has_value() && adopts_all_read_);
   has_token_ = all->has_value();
   if (has_token_) token_ = **all;
-  if (adopts_all_read_) return WhenTokenReached(/*doubted=*/{}, std::move(then));
+  if (adopts_all_read_) {
+    // No marks cover these while their writer is away. Each voter owes them, and fetches them.
+    for (const base::Version& orphan : service_.replica->OrphansOf(token_))
+      token_.RemoveThrough(orphan);
+    token_.Add(given_);
+    return WhenTokenReached(/*doubted=*/{}, std::move(then));
+  }
   WhenReached(lsn, std::move(then));
 }
 
@@ -167,7 +175,7 @@ void Consistency::WhenTokenReached(const base::Version& doubted, Then then) cons
 std::string Consistency::TokenText() const {
   if (!has_token_) return "";
   const gossip::Ledger& ledger = service_.replica->store().ledger();
-  gossip::Token token = token_;
+  gossip::Token token = NameHolder(*service_.replica, token_, given_);
   // A read that finds nothing may owe that to a delete which only the floor covers.
   token.RaiseFloor(ledger.floor());
   return ToString(ledger.Shorten(std::move(token)));

@@ -19,6 +19,7 @@
 #include "gossip/marks/heartbeat.h"
 #include "gossip/marks/level.h"
 #include "gossip/marks/token.h"
+#include "node/read/read_view.h"
 #include "node/record/command.h"
 #include "node/service/access.h"
 #include "node/service/host.h"
@@ -71,6 +72,11 @@ class Consistency {
   // For a request that turns out to write nothing.
   void DropLevel() { level_ = gossip::Level::kOne; }
 
+  // Says whether the client accepts the copy of a node that may lack writes.
+  void set_allows_behind(bool allows) { behind_ = allows ? Behind::kAllowed : Behind::kRefused; }
+  Behind behind() const { return behind_; }
+  ReadView Read() const { return service_.Read(behind_); }
+
   // Whether the call may begin: the node has the writes of the token, the level can be had, and no
   // verdict on the clock is awaited. A write also waits while the host is waking.
   bool IsMet() const {
@@ -120,6 +126,7 @@ class Consistency {
 
   const Service& service() const { return service_; }
   Client& client() const { return client_; }
+  Use use() const { return use_; }
   const gossip::Token& given() const { return given_; }
   // How long the call may wait from now, so that its answer comes before the client's deadline.
   absl::Duration Patience() const;
@@ -137,6 +144,7 @@ class Consistency {
   Client& client_;
   gossip::Level level_ = gossip::Level::kOne;
   Use use_ = Use::kRead;
+  Behind behind_ = Behind::kRefused;
   gossip::Token given_;
   gossip::Token token_;                        // With what was read and written.
   bool has_token_ = true;                      // Else the node cannot name what was read.

@@ -8,6 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "base/key_id.h"
+#include "gossip/marks/debt_kind.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/peer_table.h"
 #include "node/messages/peer_answer.h"
@@ -22,94 +23,174 @@ namespace {
 
 // Gossip gives up on a silent member after as long.
 constexpr absl::Duration kReadThroughTime = absl::Seconds(2);
+constexpr absl::Duration kSoftDebtTime = absl::Milliseconds(500);
 // Between two tries, while the node meets its peers or follows them to a new epoch or floor.
 constexpr absl::Duration kReadThroughPauseMin = absl::Milliseconds(5);
 constexpr absl::Duration kReadThroughPauseMax = absl::Milliseconds(160);
 
-// The tries of one call to repair its keys. Each step owns it, and hands it to the next.
-struct KeyErrand {
-  // Counts the time since `begin`, and at least `least`: the wall clock may be set back.
-  void Charge(absl::Time begin, absl::Duration least) {
-    time_left -= std::max(consistency.service().host->Now() - begin, least);
+Then Giving(Behind behind, Done<Behind> done) {
+  return [behind, done = std::move(done)](const absl::Status& status) mutable {
+    status.ok() ? done(behind) : done(status);
+  };
+}
+
+// The tries of one call to repair its keys. Shared by its steps, which follow each other.
+class KeyErrand : public std::enable_shared_from_this<KeyErrand> {
+ public:
+  KeyErrand(const Consistency* consistency, absl::Span<const absl::string_view> keys,
+            Consistency::Use use, Done<Behind> done)
+      : consistency_(*consistency),
+        service_(consistency->service()),
+        use_(use),
+        done_(std::move(done)) {
+    for (const absl::string_view key : keys) key_ids_.push_back(base::KeyIdOf(key));
   }
-  // Lets the call begin without a repair.
-  void GiveUp() { is_met ? then(absl::OkStatus()) : consistency.WhenMetOnReader(std::move(then)); }
 
-  const Consistency& consistency;
-  Then then;
-  bool is_met = true;  // Else this node lacks writes of the token, and a source must have them.
-  std::vector<base::KeyId> key_ids = {};
-  absl::Duration time_left = {};
-  absl::Duration pause = kReadThroughPauseMin;
+  void Start() {
+    awaits_token_ = use_ == Consistency::Use::kRead &&
+                    !service_.replica->store().ledger().Covers(consistency_.given());
+    awaits_token_ ? service_.host->RunOnReader(Step(&KeyErrand::Begin))
+                  : consistency_.WhenMetOnReader(Step(&KeyErrand::Begin));
+  }
+
+ private:
+  Then Step(void (KeyErrand::*next)()) {
+    return [self = shared_from_this(), next](const absl::Status& status) {
+      status.ok() ? (*self.*next)() : self->done_(status);
+    };
+  }
+
+  // Runs `next` on a reader after `wait`, however that ends.
+  void After(gossip::Wait wait, void (KeyErrand::*next)()) {
+    wait.done = [host = service_.host, go_on = Step(next)](const absl::Status&, auto) mutable {
+      host->RunOnReader(std::move(go_on));
+    };
+    service_.Await(std::move(wait));
+  }
+
+  void Begin() {
+    if (service_.replica->DebtAt(service_.host->Now()) != gossip::DebtKind::kUnknown)
+      return BeginPart();
+    After({.timeout = consistency_.Patience(), .needs_known_debt = true}, &KeyErrand::BeginPart);
+  }
+
+  void BeginPart() {
+    // The other half of the client's time is left for the call itself, or for another node.
+    time_left_ =
+        std::min(consistency_.Patience() / 2,
+                 gossip::TimeoutOver(service_.replica->round_trip_max(), kReadThroughTime));
+    charged_at_ = service_.host->Now();
+    Try();
+  }
+
+  // Counts the time since the last call, and at least `least`: the wall clock may be set back.
+  void Charge(absl::Duration least) {
+    const absl::Time now = service_.host->Now();
+    time_left_ -= std::max(now - std::exchange(charged_at_, now), least);
+  }
+
+  void Pause() {
+    After({.timeout = std::clamp(time_left_, absl::ZeroDuration(), pause_), .is_pause = true},
+          &KeyErrand::TryAgain);
+  }
+
+  void TryAgain() {
+    Charge(std::exchange(pause_, std::min(2 * pause_, kReadThroughPauseMax)));
+    Try();
+  }
+
+  void Try() {
+    const bool is_unknown =
+        service_.replica->DebtAt(service_.host->Now()) == gossip::DebtKind::kUnknown;
+    const std::shared_ptr<const ClusterView> view = service_.replica->view();
+    const ReadSources& sources = view->read_sources;
+    const bool is_over = time_left_ <= absl::ZeroDuration() || consistency_.client().is_gone();
+    awaits_token_ = awaits_token_ && !consistency_.IsMet();
+    if (sources.is_founding && !is_over && LacksKey()) return Pause();
+    if (is_unknown || sources.are_expected) return is_over ? Refuse() : Pause();
+    if (sources.peers.empty()) return End(Behind::kRefused);
+    const bool is_soft = view->debt == gossip::DebtKind::kSoft;
+    if (is_over) return is_soft ? End(Behind::kRefused) : Refuse();
+    const auto has_token = [this](const ReadSources::Peer& peer) {
+      return service_.replica->store().ledger().Implies(peer.marks, consistency_.given());
+    };
+    if (awaits_token_ && std::ranges::none_of(sources.peers, has_token))
+      return is_soft ? consistency_.WhenMetOnReader(Step(&KeyErrand::BeginPart)) : Pause();
+    Ask(sources, is_soft);
+  }
+
+  bool LacksKey() const {
+    return std::ranges::any_of(key_ids_, [this](const base::KeyId& key_id) {
+      return service_.replica->store().VersionOf(key_id).hlc == 0;
+    });
+  }
+
+  void Ask(ReadSources sources, bool is_soft) {
+    if (awaits_token_) sources.owed.push_back({.writes = consistency_.given()});
+    const auto part = absl::MakeConstSpan(key_ids_).subspan(repaired_count_, kFetchKeyIdsMax);
+    const absl::Duration timeout = is_soft ? std::min(time_left_, kSoftDebtTime) : time_left_;
+    auto read = std::make_unique<ReadThrough>(
+        &service_.replica->store(), sources,
+        ReadThroughOptions{.key_ids = {part.begin(), part.end()}, .timeout = timeout},
+        LimitsOf(service_.replica->options()));
+    auto take = [self = shared_from_this(), is_soft, can_vouch = sources.can_vouch,
+                 count = part.size()](const ReadThrough::Outcome& outcome) {
+      const bool is_repaired = outcome.ok() && *outcome == ReadThrough::Result::kRepaired;
+      if (is_repaired) return self->EndPart(count, can_vouch);
+      if (is_soft) return self->DoWithout();
+      if (!outcome.ok()) return self->done_(outcome.status());
+      self->Charge(absl::ZeroDuration());
+      self->Pause();
+    };
+    ReadRun<ReadThrough>::Start(service_.host, std::move(read), std::move(take));
+  }
+
+  void EndPart(size_t count, bool can_vouch) {
+    is_vouched_ = is_vouched_ && can_vouch;
+    repaired_count_ += count;
+    if (repaired_count_ < key_ids_.size()) return BeginPart();
+    done_(is_vouched_ ? Behind::kVouched : Behind::kRefused);
+  }
+
+  // A soft debt's member has not answered.
+  void DoWithout() {
+    if (service_.host->Now() - charged_at_ >= kSoftDebtTime / 2) {
+      service_.replica->NoteSoftWaitInVain();
+      service_.host->WakeProtocol();
+    }
+    End(Behind::kRefused);
+  }
+
+  // Ends the errand without a repair of all keys, so the node itself must have the token's writes.
+  void End(absl::StatusOr<Behind> outcome) {
+    if (!awaits_token_) return done_(std::move(outcome));
+    consistency_.WhenMetOnReader([self = shared_from_this(), outcome](const absl::Status& met) {
+      met.ok() ? self->done_(outcome) : self->done_(met);
+    });
+  }
+
+  void Refuse() { End(RefusalOf(Shortfall::kCatchingUp)); }
+
+  const Consistency& consistency_;
+  const Service& service_;
+  const Consistency::Use use_;
+  Done<Behind> done_;
+  std::vector<base::KeyId> key_ids_;
+  size_t repaired_count_ = 0;
+  bool is_vouched_ = true;
+  bool awaits_token_ = false;  // This node lacks writes of the token, and a source must have them.
+  absl::Duration time_left_;
+  absl::Time charged_at_;
+  absl::Duration pause_ = kReadThroughPauseMin;
 };
-
-void AskSources(KeyErrand errand);
-
-void AskSourcesAfterPause(KeyErrand errand) {
-  const Service& service = errand.consistency.service();
-  const absl::Duration pause = std::clamp(errand.time_left, absl::ZeroDuration(), errand.pause);
-  errand.pause = std::min(2 * errand.pause, kReadThroughPauseMax);
-  Then go_on = [errand = std::move(errand), pause,
-                begin = service.host->Now()](const absl::Status& status) mutable {
-    errand.Charge(begin, pause);
-    status.ok() ? AskSources(std::move(errand)) : errand.then(status);
-  };
-  auto done = [&service, go_on = std::move(go_on)](const absl::Status&, auto) mutable {
-    service.host->RunOnReader(std::move(go_on));
-  };
-  service.Await({.timeout = pause, .is_pause = true, .done = std::move(done)});
-}
-
-void AskSources(KeyErrand errand) {
-  const Consistency& consistency = errand.consistency;
-  Host* const host = consistency.service().host;
-  Replica& replica = *consistency.service().replica;
-  ReadSources sources = replica.view()->read_sources;
-  if (sources.are_none() || errand.time_left <= absl::ZeroDuration() ||
-      consistency.client().is_gone())
-    return errand.GiveUp();
-  errand.is_met = errand.is_met || consistency.IsMet();
-  std::erase_if(sources.peers, [&](const ReadSources::Peer& peer) {
-    return !errand.is_met && !replica.store().ledger().Implies(peer.marks, consistency.given());
-  });
-  if (sources.peers.empty()) return AskSourcesAfterPause(std::move(errand));
-
-  auto read = std::make_unique<ReadThrough>(
-      &replica.store(), sources,
-      ReadThroughOptions{.key_ids = errand.key_ids, .timeout = errand.time_left},
-      LimitsOf(replica.options()));
-  auto conclude = [begin = host->Now(),
-                   errand = std::move(errand)](const ReadThrough::Outcome& outcome) mutable {
-    if (!outcome.ok() || *outcome == ReadThrough::Result::kRepaired)
-      return errand.then(outcome.status());
-    if (*outcome == ReadThrough::Result::kUnanswered) return errand.GiveUp();
-    errand.Charge(begin, absl::ZeroDuration());
-    AskSourcesAfterPause(std::move(errand));
-  };
-  ReadRun<ReadThrough>::Start(host, std::move(read), std::move(conclude));
-}
 
 }  // namespace
 
 void WhenKeysAreCurrent(const Consistency& consistency, absl::Span<const absl::string_view> keys,
-                        Consistency::Use use, Then then) {
-  const Service& service = consistency.service();
-  if (keys.empty() || !service.Read().reads_through())
-    return consistency.WhenMetOnReader(std::move(then));
-  const bool awaits_token = use == Consistency::Use::kWrite || keys.size() > kFetchKeyIdsMax;
-  KeyErrand errand{.consistency = consistency, .then = std::move(then), .is_met = awaits_token};
-  for (const absl::string_view key : keys.subspan(0, kFetchKeyIdsMax))
-    errand.key_ids.push_back(base::KeyIdOf(key));
-  Then begin = [&service, errand = std::move(errand)](const absl::Status& status) mutable {
-    if (!status.ok()) return errand.then(status);
-    // The other half of the client's time is left for the call itself.
-    errand.time_left =
-        std::min(errand.consistency.Patience() / 2,
-                 gossip::TimeoutOver(service.replica->round_trip_max(), kReadThroughTime));
-    AskSources(std::move(errand));
-  };
-  awaits_token ? consistency.WhenMetOnReader(std::move(begin))
-               : service.host->RunOnReader(std::move(begin));
+                        Consistency::Use use, Done<Behind> done) {
+  if (keys.empty() || !consistency.Read().reads_through())
+    return consistency.WhenMetOnReader(Giving(consistency.behind(), std::move(done)));
+  std::make_shared<KeyErrand>(&consistency, keys, use, std::move(done))->Start();
 }
 
 }  // namespace slipstream::node

@@ -31,7 +31,7 @@ GroupRun::GroupRun(Consistency* consistency, std::vector<Operation> operations)
 bool GroupRun::RunAtOnce() {
   const storage::Nonblocking nonblocking;
   if (!consistency_.IsMet()) return false;
-  ReadView view = service_.Read();
+  ReadView view = consistency_.Read();
   return KeysToReadThrough(view).empty() && Run(Reads::kInMemory, std::move(view));
 }
 
@@ -42,18 +42,28 @@ void GroupRun::RunRest(Then then) {
   };
   const auto use =
       AccessFor(operations_) == Access::kRead ? Consistency::Use::kRead : Consistency::Use::kWrite;
-  const std::vector<absl::string_view> keys = KeysToReadThrough(service_.Read());
+  const std::vector<absl::string_view> keys = KeysToReadThrough(consistency_.Read());
   // A group that has begun is not refused halfway.
   if (!results_.empty() || (consistency_.IsMet() && keys.empty())) {
     return use == Consistency::Use::kRead ? service_.host->RunOnReader(std::move(run))
                                           : service_.host->RunOnWriter(std::move(run));
   }
-  WhenKeysAreCurrent(consistency_, keys, use,
-                     [this, run = std::move(run)](const absl::Status& met) mutable {
-                       if (met.ok()) return run(met);
-                       Refuse(met);
-                       service_.host->RunOnReader(std::move(run));
-                     });
+  auto go_on = [this, run = std::move(run)](absl::StatusOr<Behind> behind) mutable {
+    if (behind.ok()) {
+      behind_ = *behind;
+      return run(absl::OkStatus());
+    }
+    // Puts and deletes go on if only the debt is in the way.
+    consistency_.IsMet() ? RefuseGets(behind.status()) : Refuse(behind.status());
+    service_.host->RunOnReader(std::move(run));
+  };
+  WhenKeysAreCurrent(consistency_, keys, use, std::move(go_on));
+}
+
+void GroupRun::RefuseGets(const absl::Status& status) {
+  for (Operation& operation : operations_) {
+    if (operation.kind == Operation::Kind::kGet) operation.error.Update(status);
+  }
 }
 
 void GroupRun::Refuse(const absl::Status& status) {
@@ -83,7 +93,7 @@ bool GroupRun::Run(Reads reads, absl::optional<ReadView> view) {
       continue;
     }
     if (!WriteGathered()) return false;  // So that the get sees them.
-    if (!view.has_value()) view.emplace(service_.Read());
+    if (!view.has_value()) view.emplace(service_.Read(behind_));
     if (auto known = view->GetInMemory(operation.key)) {
       AnswerGet(*std::move(known));
     } else if (reads == Reads::kInMemory) {
@@ -150,7 +160,8 @@ void GroupRun::GetConsecutive() {
     if (!gets || !CheckOperation(operation, service_.limits()).ok()) break;
     keys.push_back(operation.key);
   }
-  for (absl::StatusOr<storage::ReadResult>& read : service_.Read().GetMany(keys, kAnswerBytesMax)) {
+  for (absl::StatusOr<storage::ReadResult>& read :
+       service_.Read(behind_).GetMany(keys, kAnswerBytesMax)) {
     read.ok() ? AnswerGet(*std::move(read)) : results_.push_back({.status = read.status()});
   }
 }

@@ -63,8 +63,10 @@ class GroupRun {
   // all. Consecutive gets from memory share a view, as taking one reads two clocks; `view` is for
   // those at the front.
   bool Run(Reads reads, absl::optional<ReadView> view);
-  // The keys of its gets, if the node has to ask a ready member for them; else none.
+  // The keys of its gets, if the node has to ask other members for them; else none.
   std::vector<absl::string_view> KeysToReadThrough(const ReadView& view) const;
+  // Each get that has yet to run is to fail with `status`.
+  void RefuseGets(const absl::Status& status);
   void Gather(const Operation& operation);
   // Returns false if that would block. The gathered operations have then not run.
   bool WriteGathered();
@@ -75,6 +77,7 @@ class GroupRun {
   const Service& service_;
   std::vector<Operation> operations_;
   std::vector<OperationResult> results_;  // Of those that have run or are gathered.
+  Behind behind_ = consistency_.behind();
   storage::Lsn lsn_ = 0;
   size_t value_bytes_ = 0;
   std::vector<storage::Mutation> gathered_;  // Writes since the last get.

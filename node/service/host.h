@@ -52,15 +52,12 @@ class Host {
   virtual void WakeProtocol() = 0;
 
   // A process that has not run for so long has stood still, and clients may have given up.
-  static constexpr absl::Duration kStallMin = absl::Milliseconds(750);
+  static constexpr absl::Duration kStallMin = node::kStallMin;
   // For so long after the process has stood still, it may not know yet which clients have gone.
   static constexpr absl::Duration kWakingTime = absl::Milliseconds(400);
   // How long ago the process has last stood still.
   virtual absl::Duration TimeAwake() { return absl::InfiniteDuration(); }
   bool IsWaking() { return TimeAwake() < kWakingTime; }
-  // For a minute it may still lack what the others took meanwhile, and find old requests.
-  static constexpr absl::Duration kLately = absl::Minutes(1);
-  bool HasStalledLately() { return TimeAwake() < kLately; }
   // Runs `then`, which must be short, when it is no longer waking.
   virtual void RunWhenAwake(Then then) { then(absl::OkStatus()); }
   // Notes what `connection` has written while the node outruns a peer. Returns whether it is among

@@ -12,7 +12,6 @@
 #include "base/status_macros.h"
 #include "gossip/marks/level.h"
 #include "node/messages/peer_answer.h"
-#include "node/service/caught_up.h"
 #include "node/service/command_run.h"
 #include "node/service/current_keys.h"
 #include "node/service/level_read.h"
@@ -46,7 +45,8 @@ void AnswerRead(Consistency& consistency, storage::ReadResult read,
 }
 
 // Waits for the disk.
-void ReadOne(Consistency& consistency, absl::string_view key, Done<storage::ReadResult> done) {
+void ReadOne(Consistency& consistency, absl::string_view key, Behind behind,
+             Done<storage::ReadResult> done) {
   if (consistency.level() != gossip::Level::kOne) {
     auto answer = [&consistency, done = std::move(done)](absl::StatusOr<Reads> reads) mutable {
       if (!reads.ok()) return done(reads.status());
@@ -54,7 +54,7 @@ void ReadOne(Consistency& consistency, absl::string_view key, Done<storage::Read
     };
     return ReadAtLevel(consistency, {std::string(key)}, std::move(answer));
   }
-  absl::StatusOr<storage::ReadResult> read = consistency.service().Read().Get(key);
+  absl::StatusOr<storage::ReadResult> read = consistency.service().Read(behind).Get(key);
   if (!read.ok()) return done(read.status());
   AnswerRead(consistency, *std::move(read), std::move(done));
 }
@@ -76,9 +76,9 @@ void AnswerReads(Consistency& consistency, absl::StatusOr<Reads> reads, Done<Rea
   Release(consistency, lsn, *std::move(reads), std::move(done));
 }
 
-absl::StatusOr<Reads> ReadHere(const Service& service, absl::Span<const absl::string_view> keys) {
+absl::StatusOr<Reads> ReadHere(const ReadView& view, absl::Span<const absl::string_view> keys) {
   Reads reads;
-  for (auto& read : service.Read().GetMany(keys, kAnswerBytesMax)) {
+  for (auto& read : view.GetMany(keys, kAnswerBytesMax)) {
     if (!read.ok()) return read.status();
     reads.push_back(*std::move(read));
   }
@@ -112,11 +112,11 @@ void WriteWhenMet(Consistency& consistency, Write write, Done<Versions> done) {
 
 absl::StatusOr<storage::WriteResult> WriteIf(const Service& service, const Client& client,
                                              absl::Span<const storage::Precondition> preconditions,
-                                             absl::Span<const Operation> operations,
+                                             absl::Span<const Operation> operations, Behind behind,
                                              storage::Lsn* lsn) {
   // The engine would take more: what a transaction's stream gathers.
   SLIP_RETURN_IF_ERROR(CheckBatch(operations, service.limits()));
-  SLIP_RETURN_IF_ERROR(service.Read().CheckConditions(preconditions));
+  SLIP_RETURN_IF_ERROR(service.Read(behind, Reading::kForWrite).CheckConditions(preconditions));
   const absl::Time now = service.host->Now();
   SLIP_ASSIGN_OR_RETURN(const std::vector<storage::Mutation> mutations,
                         MutationsOf(operations, now));
@@ -159,8 +159,10 @@ void ServeSerialWrite(Consistency& consistency,
 }
 
 // Waits for the disk.
-void RunHere(Consistency& consistency, const Command& command, Done<CommandResult> done) {
-  absl::StatusOr<Effect> effect = RunCommand(consistency.service(), command, /*lead=*/{});
+void RunHere(Consistency& consistency, const Command& command, Behind behind,
+             Done<CommandResult> done) {
+  absl::StatusOr<Effect> effect =
+      RunCommand(consistency.service(), command, /*lead=*/{}, Polled::kNo, behind);
   if (!effect.ok()) return done(effect.status());
   if (!effect->refusal.ok()) {
     consistency.NoteRead(effect->result.version);
@@ -203,14 +205,15 @@ void ServeGet(Consistency& consistency, absl::string_view key, Done<storage::Rea
   }
   const bool is_local = consistency.level() == gossip::Level::kOne;
   if (is_local && consistency.IsMet()) {
-    absl::optional<storage::ReadResult> known = consistency.service().Read().GetInMemory(key);
+    absl::optional<storage::ReadResult> known = consistency.Read().GetInMemory(key);
     if (known.has_value()) return AnswerRead(consistency, *std::move(known), std::move(done));
   }
-  auto read = [&consistency, key, done = std::move(done)](const absl::Status& met) mutable {
-    met.ok() ? ReadOne(consistency, key, std::move(done)) : done(met);
+  auto read = [&consistency, key, done = std::move(done)](absl::StatusOr<Behind> behind) mutable {
+    behind.ok() ? ReadOne(consistency, key, *behind, std::move(done)) : done(behind.status());
   };
-  is_local ? WhenKeysAreCurrent(consistency, {key}, Consistency::Use::kRead, std::move(read))
-           : consistency.WhenMetOnReader(std::move(read));
+  // Above ONE the voters make the key current.
+  WhenKeysAreCurrent(consistency, absl::MakeConstSpan(&key, is_local ? 1 : 0),
+                     Consistency::Use::kRead, std::move(read));
 }
 
 void ServeMultiGet(Consistency& consistency, std::vector<absl::string_view> keys,
@@ -225,9 +228,11 @@ void ServeMultiGet(Consistency& consistency, std::vector<absl::string_view> keys
     return done(status);
   }
   if (consistency.level() == gossip::Level::kOne) {
-    auto read = [&consistency, keys, done = std::move(done)](const absl::Status& met) mutable {
-      if (!met.ok()) return done(met);
-      AnswerReads(consistency, ReadHere(consistency.service(), keys), std::move(done));
+    auto read = [&consistency, keys,
+                 done = std::move(done)](absl::StatusOr<Behind> behind) mutable {
+      if (!behind.ok()) return done(behind.status());
+      AnswerReads(consistency, ReadHere(consistency.service().Read(*behind), keys),
+                  std::move(done));
     };
     return WhenKeysAreCurrent(consistency, keys, Consistency::Use::kRead, std::move(read));
   }
@@ -285,23 +290,15 @@ void ServeTransact(Consistency& consistency, std::vector<storage::Precondition> 
   if (!admitted.ok()) return done(admitted);
   auto transact = [&consistency, preconditions = std::move(preconditions),
                    operations = std::move(operations),
-                   done = std::move(done)](const absl::Status& met) mutable {
-    if (!met.ok()) return done(met);
+                   done = std::move(done)](absl::StatusOr<Behind> behind) mutable {
+    if (!behind.ok()) return done(behind.status());
     const Service& service = consistency.service();
     storage::Lsn lsn = 0;
     absl::StatusOr<storage::WriteResult> written =
-        WriteIf(service, consistency.client(), preconditions, operations, &lsn);
+        WriteIf(service, consistency.client(), preconditions, operations, *behind, &lsn);
     if (written.ok()) return AnswerWrite(consistency, std::move(written), std::move(done));
     Refuse(service, lsn, written.status(), std::move(done));
   };
-  // A node that has stood still would hold the conditions against the past.
-  if (!keys.empty() && consistency.level() != gossip::Level::kOne &&
-      consistency.service().host->HasStalledLately()) {
-    return WhenCaughtUp(consistency, [&consistency, transact = std::move(transact)](
-                                         const absl::Status& caught_up) mutable {
-      caught_up.ok() ? consistency.WhenMetOnReader(std::move(transact)) : transact(caught_up);
-    });
-  }
   WhenKeysAreCurrent(consistency, keys, Consistency::Use::kWrite, std::move(transact));
 }
 
@@ -316,12 +313,11 @@ void ServeCommand(Consistency& consistency, Command command, Done<CommandResult>
   command.caller = &consistency.client();
   if (!consistency.is_serial()) {
     const std::string key = command.key;
-    return WhenKeysAreCurrent(consistency, {key}, Consistency::Use::kWrite,
-                              [&consistency, command = std::move(command),
-                               done = std::move(done)](const absl::Status& met) mutable {
-                                met.ok() ? RunHere(consistency, command, std::move(done))
-                                         : done(met);
-                              });
+    auto run = [&consistency, command = std::move(command),
+                done = std::move(done)](absl::StatusOr<Behind> behind) mutable {
+      behind.ok() ? RunHere(consistency, command, *behind, std::move(done)) : done(behind.status());
+    };
+    return WhenKeysAreCurrent(consistency, {key}, Consistency::Use::kWrite, std::move(run));
   }
   command.token = consistency.given();
   command.timeout = consistency.Patience();

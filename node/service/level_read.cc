@@ -43,14 +43,16 @@ void Try(const Consistency& consistency, std::vector<std::string> keys, int trie
     });
   };
   ReadOnce(consistency.service(), std::move(keys), consistency.level(), consistency.Patience(),
-           std::move(conclude));
+           std::move(conclude), consistency.behind());
 }
 
 }  // namespace
 
 void ReadAtLevel(const Consistency& consistency, std::vector<std::string> keys,
                  absl::AnyInvocable<void(QuorumRead::Outcome)> done) {
-  const ReadView view = consistency.service().Read();
+  // The voters vouch for the keys, but not for those of a mirror.
+  const ReadView view =
+      consistency.service().Read(std::max(consistency.behind(), Behind::kVouched));
   for (const std::string& key : keys) {
     if (const absl::Status known = view.CheckKnown(key); !known.ok()) return done(known);
   }
@@ -58,7 +60,8 @@ void ReadAtLevel(const Consistency& consistency, std::vector<std::string> keys,
 }
 
 void ReadOnce(const Service& service, std::vector<std::string> keys, gossip::Level level,
-              absl::Duration timeout, absl::AnyInvocable<void(QuorumRead::Outcome)> done) {
+              absl::Duration timeout, absl::AnyInvocable<void(QuorumRead::Outcome)> done,
+              Behind behind) {
   Replica& replica = *service.replica;
   const absl::Duration timeout_max =
       gossip::TimeoutOver(replica.round_trip_max(), replica.options().call_timeout);
@@ -66,7 +69,8 @@ void ReadOnce(const Service& service, std::vector<std::string> keys, gossip::Lev
       QuorumRead::Begin(replica, {.keys = std::move(keys),
                                   .level = level,
                                   .bytes_max = kAnswerBytesMax,
-                                  .timeout = std::min(timeout, timeout_max)});
+                                  .timeout = std::min(timeout, timeout_max),
+                                  .behind = behind});
   if (!begun.ok()) return done(begun.status());
   ReadRun<QuorumRead>::Start(service.host, *std::move(begun), std::move(done));
 }

@@ -21,7 +21,8 @@ void ReadAtLevel(const Consistency& consistency, std::vector<std::string> keys,
 
 // The same in one try of `timeout` at most, which a new epoch may end.
 void ReadOnce(const Service& service, std::vector<std::string> keys, gossip::Level level,
-              absl::Duration timeout, absl::AnyInvocable<void(QuorumRead::Outcome)> done);
+              absl::Duration timeout, absl::AnyInvocable<void(QuorumRead::Outcome)> done,
+              Behind behind = Behind::kRefused);
 
 }  // namespace slipstream::node
 

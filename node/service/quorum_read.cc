@@ -34,6 +34,7 @@ QuorumRead::QuorumRead(ReplicaStore* store, const Voters& voters, QuorumReadOpti
     : store_(*store),
       options_(std::move(options)),
       limits_(limits),
+      counts_self_(voters.has_self),
       needed_count_(gossip::MembersNeeded(options_.level, voters.member_count) -
                     (voters.has_self ? 1 : 0)),
       spare_count_(voters.peers.size() - needed_count_) {
@@ -165,6 +166,8 @@ absl::Status QuorumRead::ReadOwn(absl::Time now) {
   const std::vector<absl::string_view> keys(options_.keys.begin(), options_.keys.end());
   ReadView::Parts parts = store_.ReadParts();
   parts.awaits_sync = true;  // A copy counts for a level only on disk, whatever the sync policy.
+  parts.lacks_records = counts_self_ && store_.lacks_records();
+  parts.behind = options_.behind;
   for (auto& read : ReadView(std::move(parts), now).GetMany(keys, options_.bytes_max)) {
     if (!read.ok()) return read.status();
     results_->push_back(*std::move(read));

@@ -39,6 +39,7 @@ struct QuorumReadOptions {
   gossip::Level level = gossip::Level::kQuorum;
   size_t bytes_max = 0;  // As in Engine::GetMany.
   absl::Duration timeout;
+  Behind behind = Behind::kRefused;
 };
 
 // Not thread-safe. Its calls wait for the disk; `now` is the wall clock.
@@ -99,6 +100,7 @@ class QuorumRead {
   PeerAnswerLimits limits_;  // With the scope of the voters.
   std::vector<base::KeyId> key_ids_;
   std::vector<Peer> peers_;
+  const bool counts_self_;
   const size_t needed_count_;  // How many peers the level needs.
   size_t spare_count_;         // How many more peers may fail.
   absl::Time deadline_;

@@ -3,24 +3,34 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/error_reason.h"
 #include "base/status_macros.h"
 
 namespace slipstream::node {
 
-RangeCursor::RangeCursor(const Service* service, storage::ListRange range)
-    : service_(service), rest_(std::move(range)) {}
+RangeCursor::RangeCursor(const Service* service, storage::ListRange range, Behind behind)
+    : service_(service), behind_(behind), rest_(std::move(range)) {}
 
-absl::Status RangeCursor::CheckComplete() const {
-  if (shortfall_ != Shortfall::kDamage) return absl::OkStatus();
-  return base::WithReason(absl::DataLossError(Describe(shortfall_)), base::kReasonRecordDamaged);
+absl::Status RangeCursor::CheckShortfall() const {
+  return behind_ == Behind::kAllowed ? absl::OkStatus() : RefusalOf(shortfall_);
+}
+
+bool RangeCursor::MayPassBy(const absl::Status& status) const {
+  return behind_ == Behind::kAllowed && absl::IsDataLoss(status) &&
+         service_->replica->store().quarantine().arrival_count() != arrival_count_;
 }
 
 absl::StatusOr<bool> RangeCursor::BeginStep(const ReadView& view) {
-  SLIP_RETURN_IF_ERROR(view.CheckKnown(rest_));
+  arrival_count_ = service_->replica->store().quarantine().arrival_count();
+  // It says best why there is a gap.
+  if (behind_ != Behind::kAllowed) SLIP_RETURN_IF_ERROR(view.CheckKnown(rest_));
+  const Shortfall found = view.ShortfallOf(rest_);
+  // A debt that arises later is of writes that the call need not show.
+  const bool counts = !std::exchange(has_begun_, true) || found > Shortfall::kCatchingUp ||
+                      service_->replica->store().floors().is_stale();
+  if (counts) shortfall_ = std::max(shortfall_, found);
+  SLIP_RETURN_IF_ERROR(CheckShortfall());
   SLIP_ASSIGN_OR_RETURN(const bool is_searching, view.SearchLostValues());
   if (is_searching) return false;
-  shortfall_ = std::max(shortfall_, view.lag());
   SLIP_RETURN_IF_ERROR(view.FindDamage(rest_, damage_));
   return true;
 }
@@ -37,27 +47,33 @@ absl::Status RangeCursor::EndStep(const ReadView& view, absl::Span<const ListIte
   };
   if (damage_.has_unnamed || std::any_of(damage_.keys.begin(), damage_.keys.end(), is_passed))
     shortfall_ = Shortfall::kDamage;
-  return absl::OkStatus();
+  return CheckShortfall();
 }
 
-ListCursor::ListCursor(const Service* service, const ListOptions& options)
-    : RangeCursor(service, RestOf(options.range, options.order, options.after)),
+ListCursor::ListCursor(const Service* service, const ListOptions& options, Behind behind)
+    : RangeCursor(service, RestOf(options.range, options.order, options.after), behind),
+      options_(options),
       list_(service->replica->List(options)) {}
 
 absl::StatusOr<ListPage> ListCursor::Next(const ListBounds& bounds, Expired expired) {
   const ReadView view = TakeView();
   SLIP_ASSIGN_OR_RETURN(const bool may_read, BeginStep(view));
-  if (!may_read) return ListPage{.last_key = list_.last_key()};
-  SLIP_ASSIGN_OR_RETURN(
-      ListPage page,
-      list_.Next(bounds, expired == Expired::kShown ? absl::UnixEpoch() : view.now()));
-  const storage::ListRange rest = list_.rest();
-  SLIP_RETURN_IF_ERROR(EndStep(view, page.items, page.is_last ? nullptr : &rest));
+  if (!may_read) return ListPage{.last_key = options_.after};
+  absl::StatusOr<ListPage> page =
+      list_->Next(bounds, expired == Expired::kShown ? absl::UnixEpoch() : view.now());
+  if (MayPassBy(page.status())) {
+    list_.emplace(service().replica->List(options_));
+    return ListPage{.last_key = options_.after};
+  }
+  SLIP_RETURN_IF_ERROR(page.status());
+  options_.after = list_->last_key();
+  const storage::ListRange rest = list_->rest();
+  SLIP_RETURN_IF_ERROR(EndStep(view, page->items, page->is_last ? nullptr : &rest));
   return page;
 }
 
-CountCursor::CountCursor(const Service* service, const storage::ListRange& range)
-    : RangeCursor(service, range), count_(service->replica->Count(range)) {}
+CountCursor::CountCursor(const Service* service, const storage::ListRange& range, Behind behind)
+    : RangeCursor(service, range, behind), count_(service->replica->Count(range)) {}
 
 absl::StatusOr<bool> CountCursor::Step(size_t visited_max) {
   const ReadView view = TakeView();
@@ -68,16 +84,18 @@ absl::StatusOr<bool> CountCursor::Step(size_t visited_max) {
   return is_last;
 }
 
-ScanCursor::ScanCursor(const Service* service, const storage::ListRange& range)
-    : RangeCursor(service, range), store_(&service->replica->store()) {}
+ScanCursor::ScanCursor(const Service* service, const storage::ListRange& range, Behind behind)
+    : RangeCursor(service, range, behind) {}
 
 absl::StatusOr<absl::optional<ScanPage>> ScanCursor::Next(const ScanOptions& options) {
   const ReadView view = TakeView();
   SLIP_ASSIGN_OR_RETURN(const bool may_read, BeginStep(view));
   if (!may_read) return absl::nullopt;
-  SLIP_ASSIGN_OR_RETURN(ScanPage page, ScanStore(*store_, options, view.now()));
+  absl::StatusOr<ScanPage> page = ScanStore(service().replica->store(), options, view.now());
+  if (MayPassBy(page.status())) return absl::nullopt;
+  SLIP_RETURN_IF_ERROR(page.status());
   SLIP_RETURN_IF_ERROR(EndStep(view));
-  return page;
+  return *std::move(page);
 }
 
 }  // namespace slipstream::node

@@ -18,11 +18,11 @@ namespace slipstream::node {
 
 ReadThrough::ReadThrough(ReplicaStore* store, const ReadSources& sources,
                          ReadThroughOptions options, const PeerAnswerLimits& limits)
-    : store_(*store), options_(std::move(options)), limits_(limits) {
+    : store_(*store), options_(std::move(options)), limits_(limits), owed_(sources.owed) {
   SLIP_CHECK(!sources.peers.empty());
   limits_.scope = sources.scope;
   for (const ReadSources::Peer& peer : sources.peers)
-    sources_.push_back({.endpoint = peer.endpoint, .actor = peer.actor});
+    sources_.push_back({.endpoint = peer.endpoint, .actor = peer.actor, .marks = peer.marks});
 }
 
 absl::optional<ReadThrough::Outcome> ReadThrough::Start(absl::Time now, Outbox& outbox) {
@@ -113,16 +113,27 @@ absl::Status ReadThrough::Take(FetchRecordsResponse records, absl::Time now, Sou
   return status.ok() ? fetched.Shortfall() : status;
 }
 
+bool ReadThrough::IsRepaired() const {
+  const auto is_paid = [this](const gossip::MemberWrites& owed) {
+    return std::ranges::any_of(sources_, [&](const Source& each) {
+      return each.is_through &&
+             (each.actor == owed.actor || store_.ledger().Implies(each.marks, owed.writes));
+    });
+  };
+  return std::ranges::any_of(sources_, &Source::is_through) && std::ranges::all_of(owed_, is_paid);
+}
+
 void ReadThrough::End(Source& source, const absl::Status& status) {
   source.is_over = true;
-  is_repaired_ = is_repaired_ || status.ok();
+  source.is_through = status.ok();
+  const bool is_repaired = IsRepaired();
   has_scope_changed_ = has_scope_changed_ || IsScopeChange(status);
   if (source.has_told) shortfall_.Update(status);
-  const auto is_awaited = [this](const Source& each) {
-    return !each.is_over && (each.has_told || !is_repaired_);
+  const auto is_awaited = [is_repaired](const Source& each) {
+    return !each.is_over && (each.has_told || !is_repaired);
   };
   if (std::any_of(sources_.begin(), sources_.end(), is_awaited)) return;
-  if (is_repaired_) {
+  if (is_repaired) {
     outcome_ = Result::kRepaired;
   } else if (has_scope_changed_) {
     outcome_ = Result::kScopeChanged;

@@ -1,10 +1,10 @@
-// ReadThrough: the repair of a few keys on a node that is filling or stale, ahead of the repair of
-// all. Afterwards the node's own copy of them is as good as that of a ready member.
+// ReadThrough: the repair of a few keys on a node with a debt, ahead of the repair of all.
+// Afterwards the node's own copy of them is as good as if the debt were paid.
 //
 // It asks each source for versions, and fetches what is newer there. On a stale node it also
-// discards what a source has deleted and forgotten, by the rule of the full repair. The first
-// source that gets through ends it, unless a fetch from another is under way. It changes nothing on
-// a source.
+// discards what a source has deleted and forgotten, by the rule of the full repair. It ends when
+// the sources that have got through have all that is owed, unless a fetch from another is under
+// way. It changes nothing on a source.
 #ifndef SLIPSTREAM_NODE_SERVICE_READ_THROUGH_H_
 #define SLIPSTREAM_NODE_SERVICE_READ_THROUGH_H_
 
@@ -17,6 +17,8 @@
 #include "absl/types/optional.h"
 #include "base/key_id.h"
 #include "base/version.h"
+#include "gossip/marks/debt.h"
+#include "gossip/marks/token.h"
 #include "node/messages/peer_answer.h"
 #include "node/messages/peer_messages.h"
 #include "node/repair/fetcher.h"
@@ -38,7 +40,7 @@ class ReadThrough {
   enum class Result {
     kRepaired,
     kScopeChanged,  // The epoch or the floor is changing, so another try may succeed.
-    kUnanswered,    // No source has told its versions in time.
+    kUnanswered,    // Too few sources have told their versions in time.
   };
   // UNAVAILABLE (NODE_STALE) if the node has learnt that its copy is out of date, and could not
   // mend it. Other errors are those of whoever runs it.
@@ -57,9 +59,11 @@ class ReadThrough {
   struct Source {
     std::string endpoint;
     base::ActorId actor;
+    gossip::Token marks;
     FetchBatch to_fetch = {};
     bool has_told = false;  // Its versions have arrived.
     bool is_over = false;
+    bool is_through = false;
   };
 
   template <typename Request>
@@ -69,6 +73,7 @@ class ReadThrough {
   absl::Status DiscardForgotten(const ReadVersionsResponse& told, absl::Time now);
   // `status` says whether `source` has got through.
   void End(Source& source, const absl::Status& status);
+  bool IsRepaired() const;
   // Ends a step: returns the outcome, or else appends its calls to `outbox`.
   absl::optional<Outcome> Conclude(Outbox& outbox);
 
@@ -76,7 +81,7 @@ class ReadThrough {
   const ReadThroughOptions options_;
   PeerAnswerLimits limits_;  // With the scope of the sources.
   std::vector<Source> sources_;
-  bool is_repaired_ = false;
+  const std::vector<gossip::MemberWrites> owed_;
   bool has_scope_changed_ = false;
   absl::Status shortfall_;  // Why a source that has told its versions did not get through.
   absl::Time deadline_;

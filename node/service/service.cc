@@ -1,6 +1,5 @@
 #include "node/service/service.h"
 
-#include <memory>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
@@ -8,12 +7,14 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "gossip/condition.h"
-#include "node/replica/own_conditions.h"
 #include "storage/engine/write_stream.h"
 #include "storage/quoted_key.h"
 
 namespace slipstream::node {
 namespace {
+
+// For so long after it has stood still, a node may find old requests in its sockets.
+constexpr absl::Duration kStallMemory = absl::Minutes(1);
 
 absl::Status KeyMirroredError(const storage::ListRange& mirrored) {
   return base::WithReason(
@@ -29,18 +30,6 @@ absl::Status CheckAllWritable(const Service& service,
   for (const storage::Mutation& each : mutations)
     SLIP_RETURN_IF_ERROR(service.CheckWritable(each.key));
   return absl::OkStatus();
-}
-
-// A node that reaches no member knows of nothing that it lacks.
-Shortfall LagOf(Replica& replica) {
-  const std::shared_ptr<const ClusterView> view = replica.view();
-  if (!view->read_sources.peers.empty() || replica.store().floors().is_stale() ||
-      PeerAheadOfFullDisk(replica.store(), *view) != nullptr)
-    return Shortfall::kCatchingUp;
-  for (const MemberState& member : view->members) {
-    if (member.held_back_record_count > 0) return Shortfall::kHeldBack;
-  }
-  return Shortfall::kNone;
 }
 
 absl::StatusOr<storage::WriteResult> Sign(
@@ -60,8 +49,8 @@ absl::StatusOr<storage::WriteResult> Sign(
 
 bool Service::DistrustsHalfClose(absl::Duration waited) const {
   // Without peers there is no other node at which the client could have saved.
-  return replica->has_peers() &&
-         (waited > Host::kStallMin || host->HasStalledLately() || replica->was_cut_off_lately());
+  return replica->has_peers() && (waited > Host::kStallMin || host->TimeAwake() < kStallMemory ||
+                                  replica->was_cut_off_lately());
 }
 
 absl::Status Service::CheckWritable(absl::string_view key) const {
@@ -78,13 +67,16 @@ absl::Status Service::CheckWritable(const storage::ListRange& range) const {
   return absl::OkStatus();
 }
 
-ReadView Service::Read() const {
+ReadView Service::Read(Behind behind, Reading reading) const {
   // First, as a reading of the clock may show that it has leapt.
   const absl::Time now = host->Now();
   ReadView::Parts parts = replica->store().ReadParts();
   parts.gaps = gaps;
-  parts.reads_through = replica->reads_through();
-  parts.find_lag = [replica = replica] { return LagOf(*replica); };
+  parts.debt = replica->DebtAt(now);
+  parts.is_blank = replica->is_blank();
+  parts.lacks_records = replica->store().lacks_records();
+  parts.behind = behind;
+  parts.reading = reading;
   return {std::move(parts), now};
 }
 

@@ -44,7 +44,7 @@ struct Service {
   absl::Status CheckWritable(const storage::ListRange& range) const;
 
   // Returns the gate through which a call reads. It never waits.
-  ReadView Read() const;
+  ReadView Read(Behind behind = Behind::kRefused, Reading reading = Reading::kForAnswer) const;
 
   // Whether a client that has closed its sending half counts as gone, when its request has `waited`
   // so long at this node. At a sound node it does not, so that tools like nc work.

@@ -48,8 +48,8 @@ class TransactionRun {
   size_t memory_bytes() const { return transaction_.has_value() ? transaction_->byte_count() : 0; }
 
  private:
-  absl::Status Run(const Step& step, Outcome& outcome);
-  absl::Status RunOperation(const Operation& operation, Outcome& outcome);
+  absl::Status Run(const Step& step, Behind behind, Outcome& outcome);
+  absl::Status RunOperation(const Operation& operation, Behind behind, Outcome& outcome);
   absl::Status Commit(Outcome& outcome);
 
   Consistency& consistency_;

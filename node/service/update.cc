@@ -20,8 +20,12 @@ constexpr size_t kUpdateBytesMax = 64 << 20;
 
 }  // namespace
 
-Update::Update(const Service* service, Source source, const UpdateContext* context)
-    : service_(*service), source_(source), context_(context), view_(service->Read()) {}
+Update::Update(const Service* service, Source source, const UpdateContext* context, Behind behind,
+               Reading reading)
+    : service_(*service),
+      source_(source),
+      context_(context),
+      view_(service->Read(behind, reading)) {}
 
 const storage::ReadResult& Update::Read(absl::string_view key) {
   if (!keys_.contains(key)) Give(key, Fetch(key));
@@ -184,7 +188,7 @@ storage::ReadResult Update::Fetch(absl::string_view key) {
 
 // Fetch meets whatever error this passes over.
 absl::optional<storage::ReadResult> Update::FetchWithoutValue(absl::string_view key) {
-  if (source_ != Source::kDisk || is_in_vain()) return absl::nullopt;
+  if (source_ != Source::kDisk || is_in_vain() || !view_.IsKnown(key)) return absl::nullopt;
   const auto entries = view_.GetEntries({key});
   if (!entries.ok() || !entries->front().has_value()) return absl::nullopt;
   const storage::Entry& entry = *entries->front();

@@ -56,7 +56,8 @@ class Update {
   };
 
   // Both must outlive the update. Without a context, it asks no other member.
-  Update(const Service* service, Source source, const UpdateContext* context = nullptr);
+  Update(const Service* service, Source source, const UpdateContext* context = nullptr,
+         Behind behind = Behind::kRefused, Reading reading = Reading::kForAnswer);
 
   // For the function that is attempted. It need not look for errors: after one, or after a read
   // that is lacking, its result is dropped.
@@ -101,6 +102,10 @@ class Update {
   // Whether its result is the one that the client gets, unless the commit meets a conflict.
   bool counts() const { return status_.ok() && !is_provisional(); }
   size_t held_bytes() const { return bytes_; }
+  // Whether only the keys of its UpdateRequest are current at this node.
+  bool has_only_named_keys() const {
+    return view_.reads_through() || view_.behind() == Behind::kVouched;
+  }
   bool may_wait() const { return source_ == Source::kDisk; }
 
   // For whoever makes the attempts.

@@ -53,6 +53,10 @@ bool FollowsOtherNode(const Update& update, base::ActorId own) {
   return follows;
 }
 
+Reading ReadingOf(const Consistency& consistency) {
+  return consistency.use() == Consistency::Use::kWrite ? Reading::kForWrite : Reading::kForAnswer;
+}
+
 absl::Status KeyBusyError() {
   return base::WithReason(absl::ResourceExhaustedError("other writes kept the key busy"),
                           base::kReasonTooBusy);
@@ -87,11 +91,15 @@ class UpdateRun : public std::enable_shared_from_this<UpdateRun> {
 
   void Start() {
     if (is_overdue()) return done_(KeyBusyError());
-    if (consistency_.is_serial() || (consistency_.IsMet() && !service_.Read().reads_through()))
+    if (consistency_.is_serial() || (consistency_.IsMet() && !consistency_.Read().reads_through()))
       return Schedule();
     const std::vector<absl::string_view> keys(request_.keys.begin(), request_.keys.end());
-    WhenKeysAreCurrent(consistency_, keys, Consistency::Use::kWrite,
-                       Step(request_.run_on_worker ? &UpdateRun::Schedule : &UpdateRun::Attempt));
+    auto go_on = [run = shared_from_this()](absl::StatusOr<Behind> behind) {
+      if (!behind.ok()) return run->done_(behind.status());
+      run->behind_ = *behind;
+      run->request_.run_on_worker ? run->Schedule() : run->Attempt();
+    };
+    WhenKeysAreCurrent(consistency_, keys, Consistency::Use::kWrite, std::move(go_on));
   }
 
  private:
@@ -116,7 +124,8 @@ class UpdateRun : public std::enable_shared_from_this<UpdateRun> {
   }
 
   void AttemptHere() {
-    Update update(&service_, Update::Source::kDisk, request_.context);
+    Update update(&service_, Update::Source::kDisk, request_.context, behind_,
+                  ReadingOf(consistency_));
     request_.attempt(update);
     if (update.is_provisional()) return BeginQuestion(update);
     const absl::StatusOr<UpdateResult> result = CommitHere(update, consistency_);
@@ -199,6 +208,7 @@ class UpdateRun : public std::enable_shared_from_this<UpdateRun> {
   const Service& service_;
   const UpdateRequest request_;
   Done<UpdateResult> done_;
+  Behind behind_ = consistency_.behind();
   std::set<std::string> unasked_keys_;
   gossip::Level unasked_level_ = gossip::Level::kOne;
   absl::Time asks_until_;  // No failed question is repeated later.
@@ -211,9 +221,10 @@ absl::optional<absl::StatusOr<UpdateResult>> TryUpdateAtOnce(
     Consistency& consistency, const UpdateContext& context,
     absl::FunctionRef<void(Update&)> attempt) {
   const Service& service = consistency.service();
-  if (consistency.is_serial() || service.Read().reads_through() || !consistency.IsMet())
-    return absl::nullopt;
-  Update update(&service, Update::Source::kMemory, &context);
+  if (consistency.is_serial() || !consistency.IsMet()) return absl::nullopt;
+  // With a debt it lacks each read, so only a blind write gets through here.
+  Update update(&service, Update::Source::kMemory, &context, consistency.behind(),
+                ReadingOf(consistency));
   attempt(update);
   if (update.is_provisional()) return absl::nullopt;
   const storage::Nonblocking nonblocking;

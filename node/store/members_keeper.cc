@@ -52,6 +52,8 @@ absl::Status MembersKeeper::Load(base::ActorId last_actor, const LedgerKeeper& m
     if (absl::IsNotFound(read.status())) file.stable = floor;
     if (absl::IsDataLoss(read.status())) ledger.set_doubt(gossip::Doubt::kLostRecords);
   }
+  // The first start may have crashed before it wrote this file.
+  if (report.created || (!read.ok() && engine_.appended_lsn() == 0)) file.is_blank = true;
   if (HasLostDurable(report) || report.floor_damaged) file.stable = 0;
   if (file.stable != 0) file.actor = engine_.actor();
   ledger.set_stable(file.stable);

@@ -154,6 +154,8 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   absl::Status CheckUndamaged();
   // What that found the last time.
   bool is_damaged() const { return is_damaged_.load(); }
+  // Whether the store has unread pages, or has lost records whose keys it cannot name.
+  bool lacks_records() const { return false; }
   // Returns Heartbeat::lsn, for an answer that waits for ExposedLsn.
   storage::Lsn ToldLsn() const;
 

@@ -99,7 +99,8 @@ class ReadThroughTest : public GrownFixture, public Client {
   static std::string Show(const storage::ReadResult& read) { return read.found ? read.value : "-"; }
   std::string Get(absl::string_view key) {
     const auto serve = [key](Consistency& call, auto done) { ServeGet(call, key, done); };
-    return Show(Call<storage::ReadResult>(serve).value());
+    const absl::StatusOr<storage::ReadResult> read = Call<storage::ReadResult>(serve);
+    return read.ok() ? Show(*read) : base::ReasonOf(read.status());
   }
   absl::StatusOr<CommandResult> Run(const Command& command) {
     return Call<CommandResult>(
@@ -235,8 +236,8 @@ TEST_F(ReadThroughTest, OneMemberThatAnswersIsEnough) {
   refusals_ = {absl::DeadlineExceededError("no answer")};
   EXPECT_EQ(Get("session"), "ada");
   refusals_.push_back(refusals_[0]);
-  EXPECT_EQ(Get("visits"), "-");
-  EXPECT_EQ(Get("session"), "ada");
+  EXPECT_EQ(Get("visits"), gossip::kReasonNodeStale);
+  EXPECT_EQ(Get("session"), gossip::kReasonNodeStale);
 }
 
 TEST_F(ReadThroughTest, AMemberThatLacksTheKeyDoesNotCutTheFetchFromAnotherShort) {
@@ -307,28 +308,28 @@ TEST_F(ReadThroughTest, AChangeOfEpochThatNeverEndsHoldsAReadForTwoSeconds) {
   Rest();
   refusals_.assign(2, ScopeChanged("the two nodes are in different epochs"));
   const absl::Time begin = cluster_.now();
-  EXPECT_EQ(Get("session"), "-");
+  EXPECT_EQ(Get("session"), gossip::kReasonNodeStale);
   EXPECT_GE(cluster_.now() - begin, absl::Seconds(2));
   EXPECT_LT(cluster_.now() - begin, absl::Seconds(3));
 }
 
-TEST_F(ReadThroughTest, ANodeThatIsCutOffAnswersFromItsOwnCopy) {
+TEST_F(ReadThroughTest, ANewNodeThatIsCutOffRefusesAtOnce) {
   cluster_.Isolate(2, true);
   ReplaceDisk();
+  Rest();
   const absl::Time begin = cluster_.now();
-  EXPECT_EQ(Get("session"), "-");
+  EXPECT_EQ(Get("session"), gossip::kReasonNodeStale);
   EXPECT_LT(cluster_.now() - begin, absl::Milliseconds(100));
-  EXPECT_FALSE(cluster_.at(2).reads_through());
 }
 
 TEST_F(ReadThroughTest, ANodeWithItsDataAsksNobodyAfterARestartOrInANewEpoch) {
   may_repair_ = false;
   Boot(2, {.join = {"node0"}});
-  EXPECT_FALSE(cluster_.at(2).reads_through());
+  EXPECT_EQ(Get("session"), "ada");
   BootNew({.join = {"node0"}});
   Rest();
   ASSERT_EQ(ViewOf(2).phase, MemberPhase::kTransferring);
-  EXPECT_FALSE(cluster_.at(2).reads_through());
+  EXPECT_FALSE(cluster_.at(2).view()->read_sources.can_vouch);
   EXPECT_EQ(Get("session"), "ada");
   EXPECT_EQ(asked_count_, 0);
 }
@@ -348,7 +349,7 @@ TEST_F(ReadThroughTest, KeysThatANodeBringsAlongAreNotTakenForDeleted) {
   cluster_.interceptor = nullptr;
   cluster_.observer = [&](size_t, size_t, const PeerRequest&, PeerResponse&) {
     if (!cluster_.at(loner).store().members().saved()->is_merging) return;
-    EXPECT_FALSE(cluster_.at(loner).reads_through());
+    EXPECT_FALSE(cluster_.at(loner).view()->read_sources.can_vouch);
     ++asked_count_;
   };
   Boot(loner, {.join = {"node0"}});

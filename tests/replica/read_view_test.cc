@@ -78,7 +78,7 @@ class ReadViewTest : public GrownFixture, public Client {
 
   // Returns the keys of a list, page by page; "!" follows each page that tells of damage.
   std::string Listed(size_t index, const ListOptions& options) {
-    ListCursor cursor(&cluster_.service(index), options);
+    ListCursor cursor(&cluster_.service(index), options, Behind::kAllowed);
     std::string text;
     for (ListPage page; !page.is_last;) {
       page = cursor.Next({.items_max = 1}).value();
@@ -88,7 +88,7 @@ class ReadViewTest : public GrownFixture, public Client {
     return text;
   }
   Shortfall OfCount(size_t index, const storage::ListRange& range) {
-    CountCursor cursor(&cluster_.service(index), range);
+    CountCursor cursor(&cluster_.service(index), range, Behind::kAllowed);
     while (!cursor.Step(1000).value()) continue;
     return cursor.shortfall();
   }
@@ -107,11 +107,19 @@ TEST_F(ReadViewTest, AListTellsOfADamagedKeyWhereItPassesItBy) {
   EXPECT_EQ(OfCount(0, prefix_), Shortfall::kDamage);
   EXPECT_EQ(OfCount(0, storage::RangeOfPrefix("f")), Shortfall::kNone);
   ScanCursor scan(&cluster_.service(0), prefix_);
-  ASSERT_OK(scan.Next({}));
-  EXPECT_THAT(scan.CheckComplete(), HasReason(base::kReasonRecordDamaged));
+  EXPECT_THAT(scan.Next({}).status(), HasReason(base::kReasonRecordDamaged));
 
   cluster_.Put(0, "p/k", "anew");
   EXPECT_EQ(Listed(0, {.range = prefix_}), "p/a p/k p/z ");
+}
+
+TEST_F(ReadViewTest, AListFailsBeforeItPassesADamagedKeyUnlessTheClientAcceptsThat) {
+  PutThree();
+  Flip(0);
+  EXPECT_EQ(Listed(0, {.range = prefix_}), "p/a !") << "the list that finds the damage";
+  ListCursor list(&cluster_.service(0), {.range = prefix_});
+  ASSERT_EQ(list.Next({.items_max = 1}).value().items.size(), 1);
+  EXPECT_THAT(list.Next({.items_max = 2}).status(), HasReason(base::kReasonRecordDamaged));
 }
 
 TEST_F(ReadViewTest, AListOfNamesLacksNoKeyThatTheIndexStillNames) {
@@ -178,15 +186,13 @@ TEST_F(ReadViewTest, ALostValueIsNeverTakenForAbsentBeforeTheFirstSearch) {
   EXPECT_EQ(Listed(0, {.range = prefix_}), "!");
 }
 
-TEST_F(ReadViewTest, ANodeThatHoldsRecordsBackSaysSoAndOneThatIsCutOffDoesNot) {
+TEST_F(ReadViewTest, ANodeSaysThatItHoldsBackWhatAMajorityHas) {
   Grow();
-  cluster_.Isolate(2, true);
+  cluster_.Kill(2);
+  cluster_.Put(0, "p/k", "new");
   Settle();
-  EXPECT_EQ(OfCount(2, prefix_), Shortfall::kNone);
-  cluster_.Isolate(2, false);
-  ASSERT_OK(cluster_.at(1).engine().Write({{.key = "p/k", .value = "early"}},
-                                          storage::Atomicity::kEach,
-                                          cluster_.now() + absl::Hours(1)));
+  cluster_.SetClock(2, -absl::Hours(1));
+  Boot(2, {});
   Settle();
   EXPECT_EQ(OfCount(2, prefix_), Shortfall::kHeldBack);
 }
@@ -209,11 +215,12 @@ TEST_F(ReadViewTest, AWatchSaysThatItLacksAKeyUntilItHasGivenIt) {
   WatchRun watch(&cluster_.at(0), {.options = {.range = prefix_, .gives_present = true}}, [] {});
   std::vector<std::string> keys;
   const auto catch_up = [&] {
-    WatchPage page;
-    while (!page.is_current) {
+    WatchPage page{.next_turn = cluster_.now()};
+    while (page.next_turn <= cluster_.now()) {
       page = watch.Next(cluster_.service(0).Read()).value();
       for (const auto& record : page.records) keys.push_back(record->key);
     }
+    EXPECT_EQ(page.is_current, page.shortfall == Shortfall::kNone);
     return page.shortfall;
   };
   EXPECT_EQ(catch_up(), Shortfall::kDamage);

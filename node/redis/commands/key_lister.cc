@@ -23,7 +23,8 @@ absl::StatusOr<std::vector<base::KeyId>> KeyIdsOfCursor(uint64_t cursor, const S
 
 }  // namespace
 
-KeyLister::KeyLister(const Shared* shared, const std::string& prefix, const std::string& after)
+KeyLister::KeyLister(const Shared* shared, const std::string& prefix, const std::string& after,
+                     Behind behind)
     : shared_(*shared) {
   for (Records* const records : {&values_, &keep_alives_}) {
     if (records == &keep_alives_ && !shared->rules->MayHaveSessions(prefix)) continue;
@@ -31,7 +32,8 @@ KeyLister::KeyLister(const Shared* shared, const std::string& prefix, const std:
         shared->service,
         ListOptions{.range = storage::RangeOfPrefix(absl::StrCat(records->prefix, prefix)),
                     .detail = ListDetail::kKeys,
-                    .after = after.empty() ? "" : absl::StrCat(records->prefix, after)});
+                    .after = after.empty() ? "" : absl::StrCat(records->prefix, after)},
+        behind);
   }
 }
 
@@ -78,7 +80,6 @@ absl::StatusOr<std::string> KeyLister::KeyOfCursor(uint64_t cursor, absl::string
 absl::Status KeyLister::Refill(Records& records, size_t count_max) {
   if (!records.is_dry()) return absl::OkStatus();
   SLIP_ASSIGN_OR_RETURN(const ListPage page, records.list->Next({.items_max = count_max}));
-  completeness_.Update(records.list->CheckComplete());
   for (const ListItem& item : page.items)
     records.keys.push_back(item.key.substr(records.prefix.size()));
   lsn_ = std::max(lsn_, page.lsn);

@@ -21,13 +21,13 @@ namespace slipstream::node::redis {
 class KeyLister {
  public:
   // `shared` must outlive it. It begins behind the key `after`, if that is not empty.
-  KeyLister(const Shared* shared, const std::string& prefix, const std::string& after);
+  KeyLister(const Shared* shared, const std::string& prefix, const std::string& after,
+            Behind behind = Behind::kRefused);
 
   // Returns the next keys that have a record, perhaps none. A session among them may have ended.
+  // Errors as ListCursor::Next.
   absl::StatusOr<std::vector<std::string>> Next(size_t count_max);
 
-  // As RangeCursor::CheckComplete, of the keys so far. RESP has no other way to say it.
-  const absl::Status& completeness() const { return completeness_; }
   bool is_done() const { return values_.is_done() && keep_alives_.is_done(); }
   storage::Lsn lsn() const { return lsn_; }
   const std::string& last_key() const { return last_key_; }
@@ -56,7 +56,6 @@ class KeyLister {
   std::string last_key_;
   absl::string_view last_prefix_;
   storage::Lsn lsn_ = 0;
-  absl::Status completeness_;
 };
 
 }  // namespace slipstream::node::redis

@@ -41,7 +41,6 @@ absl::Status ListForScript(const Call& call) {
           Refusal("ERR the script has exceeded the limit on time, and has written nothing"));
     SLIP_RETURN_IF_ERROR(update.status());
     SLIP_ASSIGN_OR_RETURN(std::vector<std::string> keys, lister.Next(listing.page_size()));
-    SLIP_RETURN_IF_ERROR(lister.completeness());
     std::erase_if(keys, [&update](const std::string& key) { return update.HasWritten(key); });
     SLIP_RETURN_IF_ERROR(listing.Take(keys));
     if (listing.is_scan() && !lister.is_done()) {

@@ -33,17 +33,6 @@ Ability AbilityOf(std::vector<gossip::Condition> conditions) {
                                                                           : Ability::kImpaired;
 }
 
-// Whether the node has yet to be filled, and has nobody to read from. Its clients would find no
-// keys, and their writes would replace the cluster's.
-bool LacksTheData(const ClusterView& cluster, const Replica& replica) {
-  const bool is_new = cluster.epoch.number == 0;
-  if (is_new && !replica.options().join.empty()) return true;
-  return (is_new || cluster.epoch.phase == MemberPhase::kTransferring) && replica.has_peers() &&
-         absl::c_none_of(cluster.members, [](const MemberState& member) {
-           return !member.self && member.reachable;
-         });
-}
-
 // Whether the others should not wait for the next beat.
 bool IsNews(const GroupStanding& now, const GroupStanding& told) {
   return now.role != told.role || now.ability != told.ability || now.successor != told.successor ||
@@ -76,6 +65,7 @@ absl::Duration Group::Tick() {
   election_.Advance(outlook, now);
   is_resigning_ = false;
   GroupStanding own = election_.standing();
+  if (own.is_active()) OweOthers(outlook, now);
   reign_ = own.reign;
   if (own.is_active()) last_active_at_ = now;
   if (IsNews(own, std::exchange(told_, own))) {
@@ -89,9 +79,10 @@ absl::Duration Group::Tick() {
   if (DoorAt(now) != Door::kHolding) released.swap(held_);
   lock.Release();
 
+  if (parts_.service->replica->has_outgoing()) parts_.service->host->WakeProtocol();
   parts_.describe(own);
   parts_.news->Post(std::move(own), now);
-  for (PeerCall& call : calls) Call(std::move(call), *cluster);
+  for (PeerCall& call : calls) Call(std::move(call));
   if (!wanted.empty()) Fetch(std::move(wanted), beat);
   for (const std::function<void()>& then : released) then();
   return pause;
@@ -108,10 +99,8 @@ gossip::Election::Outlook Group::LookAround(const ClusterView& cluster, absl::Du
   std::erase_if(outlook.mates, [&own](const GroupStanding& each) {
     return each.group != own.group || each.node_id == own.node_id;
   });
-  if (!own.is_active() && LacksTheData(cluster, *parts_.service->replica))
-    outlook.ability = Ability::kNone;
   // That is no cause for a handover, as it passes by itself.
-  if (!own.is_active() && (!cluster.awaited.empty() || parts_.service->Read().reads_through()))
+  if (!own.is_active() && (!cluster.awaited.empty() || IsBehind(cluster.debt)))
     outlook.ability = std::min(outlook.ability, Ability::kImpaired);
   std::map<std::string, Link> earlier = std::exchange(links_, {});
   for (const MemberState& member : cluster.members) {
@@ -122,6 +111,24 @@ gossip::Election::Outlook Group::LookAround(const ClusterView& cluster, absl::Du
   }
   outlook.has_heard_all |= !parts_.service->replica->has_peers();
   return outlook;
+}
+
+void Group::OweOthers(const gossip::Election::Outlook& outlook, absl::Duration now) {
+  Replica& replica = *parts_.service->replica;
+  const GroupStanding& own = election_.standing();
+  if (own.reign != reign_) {
+    owed_.clear();
+    for (const auto& [endpoint, link] : links_) {
+      // The node that has failed may have had writes that never left it. It is out of reach by now.
+      if (now - link.silent_since <= own.down_after / 2) replica.Owe(link.marks);
+    }
+  }
+  // A rival acknowledges writes after it has told its marks. Its clients are about to come here.
+  for (const GroupStanding& mate : outlook.mates) {
+    if (!mate.is_fresh() || std::exchange(owed_[mate.node_id], mate.last_write) == mate.last_write)
+      continue;
+    replica.Owe({mate.node_id, base::ActorId{mate.run}, {mate.last_write}});
+  }
 }
 
 std::vector<PeerCall> Group::PlanCalls(const ClusterView& cluster,
@@ -155,21 +162,15 @@ std::vector<PeerCall> Group::PlanCalls(const ClusterView& cluster,
   return calls;
 }
 
-void Group::Call(PeerCall call, const ClusterView& cluster) {
+void Group::Call(PeerCall call) {
   call.request = AskStandingRequest{.groups = parts_.news->List(parts_.now())};
-  // Writes that are dated in the future may not be had for a long time.
-  const bool has_usable_marks = absl::c_none_of(cluster.members, [&call](const auto& member) {
-    return member.endpoint == call.endpoint && member.held_back_record_count != 0;
-  });
-  auto on_reply = [this, endpoint = call.endpoint,
-                   has_usable_marks](const absl::StatusOr<PeerResponse>& response) {
-    OnAnswer(endpoint, response, has_usable_marks);
+  auto on_reply = [this, endpoint = call.endpoint](const absl::StatusOr<PeerResponse>& response) {
+    OnAnswer(endpoint, response);
   };
   parts_.service->host->CallPeer(std::move(call), std::move(on_reply));
 }
 
-void Group::OnAnswer(const std::string& endpoint, const absl::StatusOr<PeerResponse>& response,
-                     bool has_usable_marks) {
+void Group::OnAnswer(const std::string& endpoint, const absl::StatusOr<PeerResponse>& response) {
   const auto* const answer = response.ok() ? &std::get<AskStandingResponse>(*response) : nullptr;
   // Before the member counts as heard, as it may be of this group.
   if (answer != nullptr) parts_.news->Take(answer->groups, parts_.now());
@@ -183,7 +184,7 @@ void Group::OnAnswer(const std::string& endpoint, const absl::StatusOr<PeerRespo
     if (answer == nullptr) return;
     link.silent_since = parts_.now();
     has_news = !std::exchange(link.has_answered, true) || link.is_owed_news;
-    if (has_usable_marks) election_.OnMarks(endpoint, answer->heartbeat.heads, parts_.now());
+    link.marks = {answer->heartbeat.node_id, answer->heartbeat.actor, answer->heartbeat.heads};
   }
   if (has_news) parts_.wake();
 }

@@ -23,6 +23,7 @@
 #include "gossip/condition.h"
 #include "gossip/groups/election.h"
 #include "gossip/groups/group_news.h"
+#include "gossip/marks/debt.h"
 #include "node/messages/peer_messages.h"
 #include "node/replica/cluster_view.h"
 #include "node/service/service.h"
@@ -87,6 +88,7 @@ class Group {
     absl::Duration called_at = -absl::InfiniteDuration();
     size_t call_count = 0;
     bool is_owed_news = false;
+    gossip::MemberWrites marks = {};  // Of its last answer.
   };
 
   gossip::Election::Outlook LookAround(const ClusterView& cluster, absl::Duration now,
@@ -95,9 +97,12 @@ class Group {
   std::vector<PeerCall> PlanCalls(const ClusterView& cluster,
                                   const gossip::Election::Outlook& outlook, absl::Duration now)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Call(PeerCall call, const ClusterView& cluster);
-  void OnAnswer(const std::string& endpoint, const absl::StatusOr<PeerResponse>& response,
-                bool has_usable_marks) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Of the active node: makes a debt of the writes that its clients may have made elsewhere.
+  void OweOthers(const gossip::Election::Outlook& outlook, absl::Duration now)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void Call(PeerCall call);
+  void OnAnswer(const std::string& endpoint, const absl::StatusOr<PeerResponse>& response)
+      ABSL_LOCKS_EXCLUDED(mutex_);
   // Has the replica fetch the writes of `token`.
   void Fetch(gossip::Token token, absl::Duration timeout);
   gossip::Door DoorAt(absl::Duration now) const ABSL_SHARED_LOCKS_REQUIRED(mutex_);
@@ -111,6 +116,8 @@ class Group {
   gossip::Election election_ ABSL_GUARDED_BY(mutex_);
   gossip::GroupStanding told_ ABSL_GUARDED_BY(mutex_);
   std::map<std::string, Link> links_ ABSL_GUARDED_BY(mutex_);  // By endpoint.
+  // The last write of each mate that this reign has owed.
+  std::map<gossip::NodeId, base::Version> owed_ ABSL_GUARDED_BY(mutex_);
   size_t turn_count_ ABSL_GUARDED_BY(mutex_) = 0;
   // One for each connection at most.
   std::vector<std::function<void()>> held_ ABSL_GUARDED_BY(mutex_);

@@ -56,7 +56,7 @@ class Port::Threads {
                .access_log = node.access_log,
                .run_on_script_thread = std::bind_front(RunOnPool, &script_threads_),
                .run_on_write_thread = std::bind_front(RunOnPool, &write_threads_),
-               .standing = {.steady_now = SteadyNow, .is_in_group = !port->options_.group.empty()}},
+               .standing = {.is_in_group = !port->options_.group.empty()}},
         script_threads_({.thread_count = std::max(port->options_.loop_count, kScriptThreadsMin)}),
         write_threads_({.thread_count = port->options_.loop_count}) {
     const size_t loop_count = port->options_.loop_count;

@@ -68,7 +68,7 @@ class Port {
   std::vector<Notice> notices() const;
   // A further one, which names a key, and so is not for the log.
   absl::optional<Notice> shared_collection() const;
-  // As Standing::Complete, which the owner is to call at least once a second.
+  // As Standing::Complete.
   void Complete(gossip::Fitness& fitness) const;
   // As ConnectionAcceptor::SetDescriptorCountMax.
   void SetDescriptorCountMax(int count);

@@ -8,7 +8,6 @@
 #include "base/coding.h"
 #include "base/error_reason.h"
 #include "base/status_macros.h"
-#include "gossip/marks/level.h"
 #include "node/service/field_error.h"
 #include "node/service/range_cursors.h"
 
@@ -21,10 +20,8 @@ constexpr size_t kSharedPassesMax = 256;
 
 absl::Status CheckFitForDigests(const Service& service, const storage::ListRange& range) {
   const ReadView view = service.Read();
-  if (view.reads_through() || view.lag() == Shortfall::kCatchingUp) {
-    return base::WithReason(absl::UnavailableError("the node has yet to catch up; use another"),
-                            gossip::kReasonNodeStale);
-  }
+  SLIP_RETURN_IF_ERROR(RefusalOf(view.lag()));
+  SLIP_RETURN_IF_ERROR(view.CheckKnown(range));
   // A mirror deletes what its owner seems to lack.
   if (view.clock().is_disputed()) return ReadClock::DisputedError();
   return CheckKeyIndex(service, range);
@@ -41,6 +38,8 @@ class DigestPass {
       const size_t count = std::min(ListBounds().items_max, visited_max - visited);
       SLIP_ASSIGN_OR_RETURN(const ListPage page,
                             list_->Next({.items_max = count, .visited_max = count}));
+      if (list_->shortfall() != Shortfall::kDamage)
+        SLIP_RETURN_IF_ERROR(RefusalOf(list_->shortfall()));
       SLIP_RETURN_IF_ERROR(Hash(page, service.Read()));
       visited += page.is_last ? page.items.size() + kEntriesPerList : count;
       if (!page.is_last) continue;
@@ -63,7 +62,9 @@ class DigestPass {
       ++listed_count_;
     }
     SLIP_RETURN_IF_ERROR(CheckFitForDigests(service, whole));
-    list_.emplace(&service, ListOptions{.range = whole, .detail = ListDetail::kKeys});
+    // The answer says if keys are damaged.
+    list_.emplace(&service, ListOptions{.range = whole, .detail = ListDetail::kKeys},
+                  Behind::kAllowed);
     return absl::OkStatus();
   }
 

@@ -18,6 +18,14 @@
 
 namespace slipstream::node {
 
+// The next two are for every protocol that deletes a range.
+
+// Runs `done` when such a call may begin, with why keys of `range` may stay although it succeeds.
+// Above ONE the node then has the keys that were acknowledged at QUORUM. Errors as WhenCaughtUp.
+void WhenReadyToDelete(Consistency& consistency, storage::ListRange range, Done<Shortfall> done);
+// DEADLINE_EXCEEDED (OUTCOME_UNKNOWN), unless `shortfall` is kNone.
+absl::Status CheckAllDeleted(Shortfall shortfall);
+
 // Not thread-safe.
 class RangeDelete {
  public:
@@ -25,13 +33,12 @@ class RangeDelete {
   // Grants::CheckRange and Service::CheckWritable.
   static absl::StatusOr<RangeDelete> Open(Consistency* consistency, const RangeRequest& request);
 
-  // Runs `then` when the first step may be taken. Above ONE the node then has the keys that were
-  // acknowledged at QUORUM, unless its disk is too full for them. Errors as WhenCaughtUp.
+  // Runs `then` when the first step may be taken. Errors as WhenReadyToDelete.
   void WhenReady(Then then);
 
   // Deletes the next keys, and looks at some `visited_max` entries at most. Waits for the disk.
-  // DEADLINE_EXCEEDED (OUTCOME_UNKNOWN) at the end, above ONE, if a full disk has kept keys from
-  // the node. Others as Replica::CheckLevel and Write.
+  // At the end it fails as CheckAllDeleted, unless the client allows the node to be behind. Others
+  // as Replica::CheckLevel and Write.
   absl::StatusOr<CallStep> Next(size_t visited_max);
 
   uint64_t deleted_count() const { return deleted_count_; }
@@ -56,7 +63,6 @@ class RangeDelete {
   ScanCursor scan_;
   absl::optional<RangeDamage> damage_;  // Set once the list has ended.
   uint64_t deleted_count_ = 0;
-  bool may_miss_keys_ = false;  // Its level needs a catch-up, for which there was no room.
   Shortfall shortfall_ = Shortfall::kNone;
 };
 

@@ -11,11 +11,13 @@ absl::StatusOr<ListRun> ListRun::Open(const Consistency* consistency, const List
   const Service& service = consistency->service();
   SLIP_ASSIGN_OR_RETURN(const ListOptions options, ListOptionsOf(request, service.limits()));
   SLIP_RETURN_IF_ERROR(consistency->client().grants().CheckRange(options.range, Access::kRead));
-  return ListRun(&service, options, request.items_max == 0 ? UINT64_MAX : request.items_max);
+  return ListRun(*consistency, options, request.items_max == 0 ? UINT64_MAX : request.items_max);
 }
 
-ListRun::ListRun(const Service* service, const ListOptions& options, uint64_t items_max)
-    : options_(options), list_(service, options), items_left_(items_max) {}
+ListRun::ListRun(const Consistency& consistency, const ListOptions& options, uint64_t items_max)
+    : options_(options),
+      list_(&consistency.service(), options, consistency.behind()),
+      items_left_(items_max) {}
 
 absl::StatusOr<ListRun::Page> ListRun::Next(size_t visited_max) {
   ListBounds bounds;
@@ -33,11 +35,11 @@ absl::StatusOr<CountRun> CountRun::Open(const Consistency* consistency,
   const Service& service = consistency->service();
   SLIP_ASSIGN_OR_RETURN(const storage::ListRange range, ListRangeOf(request, service.limits()));
   SLIP_RETURN_IF_ERROR(consistency->client().grants().CheckRange(range, Access::kRead));
-  return CountRun(&service, range);
+  return CountRun(*consistency, range);
 }
 
-CountRun::CountRun(const Service* service, const storage::ListRange& range)
-    : count_(service, range) {}
+CountRun::CountRun(const Consistency& consistency, const storage::ListRange& range)
+    : count_(&consistency.service(), range, consistency.behind()) {}
 
 absl::StatusOr<CallStep> CountRun::Next(size_t visited_max) {
   SLIP_ASSIGN_OR_RETURN(const bool is_last, count_.Step(visited_max));

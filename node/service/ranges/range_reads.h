@@ -1,7 +1,7 @@
 // ListRun and CountRun: the calls that read a range of keys, in bounded steps.
 //
-// The Consistency must outlive the run, and be met before the first step. A step may wait for the
-// disk, and looks at some `visited_max` entries at most.
+// The Consistency must outlive the run, and WhenCaughtUp comes before the first step. A step may
+// wait for the disk, and looks at some `visited_max` entries at most.
 #ifndef SLIPSTREAM_NODE_SERVICE_RANGES_RANGE_READS_H_
 #define SLIPSTREAM_NODE_SERVICE_RANGES_RANGE_READS_H_
 
@@ -39,7 +39,7 @@ class ListRun {
   size_t memory_bytes() const { return list_.memory_bytes(); }
 
  private:
-  ListRun(const Service* service, const ListOptions& options, uint64_t items_max);
+  ListRun(const Consistency& consistency, const ListOptions& options, uint64_t items_max);
 
   const ListOptions options_;
   ListCursor list_;
@@ -59,7 +59,7 @@ class CountRun {
   uint64_t count() const { return count_.count(); }
 
  private:
-  CountRun(const Service* service, const storage::ListRange& range);
+  CountRun(const Consistency& consistency, const storage::ListRange& range);
 
   CountCursor count_;
 };

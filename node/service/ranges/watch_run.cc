@@ -14,7 +14,7 @@
 namespace slipstream::node {
 namespace {
 
-// No write tells a watch that a gap has closed, or that a key without a name was healed.
+// No write tells a watch that a debt is paid, a gap has closed, or a nameless key was healed.
 constexpr absl::Duration kGapPeriod = absl::Milliseconds(200);
 constexpr absl::Duration kDamagePeriod = absl::Seconds(1);
 
@@ -67,7 +67,7 @@ WatchRun::WatchRun(Replica* replica, WatchPlan plan, absl::AnyInvocable<void()> 
       watcher_(&replica->store(), std::move(plan.options), std::move(wake)) {}
 
 absl::StatusOr<WatchPage> WatchRun::Next(const ReadView& view) {
-  const bool has_gap = !view.CheckKnown(watcher_.range()).ok();
+  const Shortfall lack = view.ShortfallOf(watcher_.range());
   RangeDamage damage;
   for (bool is_searching = watcher_.may_lack_key(); is_searching;) {
     SLIP_ASSIGN_OR_RETURN(is_searching, view.SearchLostValues());
@@ -77,14 +77,23 @@ absl::StatusOr<WatchPage> WatchRun::Next(const ReadView& view) {
   SLIP_ASSIGN_OR_RETURN(WatchPage page, watcher_.Next(view.now()));
   if (watcher_.may_lack_key()) SLIP_RETURN_IF_ERROR(view.FindDamage(watcher_.range(), damage));
 
-  page.shortfall = !damage.is_empty() ? Shortfall::kDamage
-                   : has_gap          ? Shortfall::kMirrorGap
-                                      : view.lag();
-  page.has_news = std::exchange(shortfall_, page.shortfall) != page.shortfall || page.has_news;
+  const Shortfall shortfall = damage.is_empty() ? lack : Shortfall::kDamage;
+  // That passes in a moment, and is no cause for a client to move.
+  const bool is_unsure =
+      shortfall == Shortfall::kCatchingUp && view.debt() == gossip::DebtKind::kUnknown;
+  page.shortfall = is_unsure && view.behind() != Behind::kAllowed ? Shortfall::kNone : shortfall;
+  page.has_news = std::exchange(shortfall_, shortfall) != shortfall || page.has_news;
+  page.has_news = std::exchange(was_unsure_, is_unsure) != is_unsure || page.has_news;
   if (!page.is_current) page.next_turn = view.now();
-  if (has_gap || !damage.is_empty())
-    page.next_turn = std::min(page.next_turn, view.now() + (has_gap ? kGapPeriod : kDamagePeriod));
-  page.is_current = page.is_current && !has_gap;
+  if (shortfall != Shortfall::kNone) {
+    const absl::Duration period = shortfall == Shortfall::kDamage ? kDamagePeriod : kGapPeriod;
+    page.next_turn = std::min(page.next_turn, view.now() + period);
+  }
+  if (view.behind() != Behind::kAllowed) {
+    page.is_current = page.is_current && shortfall == Shortfall::kNone;
+    // Its marks may cover keys that it cannot show.
+    if (view.lacks_records()) page.token.reset();
+  }
   if (page.token.has_value()) page.token->Add(base::Version{range_mark_, kRangeActor});
   return page;
 }

@@ -46,8 +46,8 @@ class WatchRun {
   // `replica` must outlive the run. `wake` as in Feed::Subscribe.
   WatchRun(Replica* replica, WatchPlan plan, absl::AnyInvocable<void()> wake);
 
-  // As Watcher::Next. The token of the page is the one for the client. While a mirror has yet to
-  // bring keys of the range, no page is current; so only `next_turn` tells when to go on.
+  // As Watcher::Next. The token of the page is the one for the client. A page with a shortfall
+  // is current only if `view` allows that, so only `next_turn` tells when to go on.
   absl::StatusOr<WatchPage> Next(const ReadView& view);
 
   size_t expiry_bytes() const { return watcher_.expiry_bytes(); }
@@ -55,7 +55,9 @@ class WatchRun {
  private:
   const uint64_t range_mark_;
   Watcher watcher_;
-  Shortfall shortfall_ = Shortfall::kNone;  // Of the last page.
+  // Of the last page.
+  Shortfall shortfall_ = Shortfall::kNone;
+  bool was_unsure_ = false;
 };
 
 }  // namespace slipstream::node
