@@ -110,9 +110,9 @@ class Engine : public StoredRecords {
   // records it takes only a tombstone that is not older than a live entry: that discards the key.
   virtual absl::StatusOr<WriteResult> Fill(absl::Span<const Record> records, absl::Time now) = 0;
 
-  // Reads the value of `key`, from the cache or the disk; hidden if it expired by `now`. DATA_LOSS
-  // (RECORD_DAMAGED) if its record fails its checks: the key is then quarantined (out of the tree)
-  // until a Write or an Apply replaces it. INVALID_ARGUMENT, UNAVAILABLE (device).
+  // Reads the value of `key`, from the cache or the disk; hidden if it expired by `now`. Else
+  // DATA_LOSS (RECORD_DAMAGED) if its record fails its checks: the key is then quarantined (out of
+  // the tree) until a Write or an Apply replaces it. INVALID_ARGUMENT, UNAVAILABLE (device).
   virtual absl::StatusOr<ReadResult> Get(absl::string_view key, absl::Time now) = 0;
   // The same for who must not wait for the disk: nullopt if memory alone cannot tell, or `key` is
   // not valid. Ask Get then.
@@ -214,14 +214,14 @@ class Engine : public StoredRecords {
   // One bounded step of counting the entries that have expired by `now`, if a count is due; returns
   // whether there is more to do now. Errors as VisitEntries.
   virtual absl::StatusOr<bool> CountExpired(absl::Time now) = 0;
-  // What the last count has found. EngineStats::live_key_count has them too.
-  virtual uint64_t expired_count() const = 0;
+  virtual uint64_t expired_count() const = 0;  // By the last count. They count as live keys too.
   // Whether Maintain leaves compaction alone, unless the disk is full. Not at first.
   virtual void PauseCompaction(bool paused) = 0;
+  // Ends an open loss (RecoveryReport), for good. Errors as Flush, or of the file system.
+  virtual absl::Status AcceptLoss() { return Unsupported(); }
 
   // Flushes with kSync, marks the directory clean and unlocks it. Only destruction may follow.
   virtual absl::Status Close() = 0;
-
   // Everything up to here survives a crash. (SyncPolicy kInterval, kNone: what was synced so far.)
   virtual Lsn durable_lsn() const = 0;
   virtual Lsn appended_lsn() const = 0;  // The last record appended.

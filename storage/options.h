@@ -45,7 +45,8 @@ enum class Compression : uint8_t {
 // What Open does when it finds damage before the log's tail.
 enum class OnDamage {
   kRefuse,     // DATA_LOSS (reason LOG_DAMAGED) that says what would be lost.
-  kServeRest,  // Quarantine the range, report it, serve what is left: replicas heal it.
+  kServeRest,  // Reports it, serves what is left, and accepts the loss.
+  kKeepRest,   // The same, but the loss is open until Engine::AcceptLoss: recovery_report.h.
 };
 
 // Who signs the versions and dots that are given after Open.

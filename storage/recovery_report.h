@@ -7,8 +7,12 @@
 #include <vector>
 
 #include "storage/entry.h"
+#include "storage/location.h"
 
 namespace slipstream::storage {
+
+// Where a start cannot read how the log ends, it leaves so many LSNs out.
+inline constexpr Lsn kOpenEndLsnCount = Lsn{1} << 40;
 
 // A stretch of the log that cannot be read although it was durable once.
 struct DamagedRange {
@@ -46,6 +50,12 @@ struct RecoveryReport {
   // With OnDamage::kRefuse only what cost no record, or was accepted by an earlier Open.
   std::vector<DamagedRange> damaged;
   bool floor_damaged = false;  // The store goes on without a floor.
+  // The pages of the log that the device did not give. They count as damage, but may return.
+  std::vector<Location> unread_pages;
+  // Names the loss of records that nobody has accepted; 0: there is none. Until Engine::AcceptLoss
+  // no segment leaves the log, and each Open reads all of them without the derived files.
+  uint64_t open_loss_id = 0;
+  bool has_regained = false;  // The last life had an open loss, and all its records are back.
 };
 
 }  // namespace slipstream::storage

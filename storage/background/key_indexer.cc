@@ -15,7 +15,7 @@ namespace {
 // What recent keys may take of a memory limit, a part in so many, but not less than so many bytes.
 constexpr uint64_t kMemoryDivisor = 32;
 constexpr uint64_t kRecentBytesMin = 64 << 10;
-// How often the same place is read of a device that fails, before the index goes without it.
+// How often the same place is read of a device that fails, before it counts as a hole.
 constexpr int kReadsMax = 3;
 // How often the index is built in one life.
 constexpr uint64_t kBuildsMax = 5;
@@ -101,6 +101,7 @@ absl::Status KeyIndexer::TakeSegments() {
   for (const SealedSegment& segment : segments_) all_bytes_ += segment.link.end_offset;
   failed_read_count_ = 0;
   holes_.clear();
+  unsettled_.clear();
   next_key_id_ = base::KeyId{};
   has_segments_ = true;
   return absl::OkStatus();
@@ -175,10 +176,8 @@ absl::StatusOr<bool> KeyIndexer::StepBuild(size_t bytes, const Records& records)
     SLIP_RETURN_IF_ERROR(ReadSome(bytes, records));
     return true;
   }
-  if (!holes_.empty() && next_key_id_.has_value()) {
-    SLIP_RETURN_IF_ERROR(SettleHoles(records));
-    return true;
-  }
+  if (!holes_.empty() && (next_key_id_.has_value() || !unsettled_.empty()))
+    return SettleHoles(records);
   if (index_->is_spilling()) return true;
   SLIP_ASSIGN_OR_RETURN(const bool more, index_->EndBuild(!holes_.empty(), bytes));
   if (more) return true;
@@ -233,27 +232,37 @@ absl::Status KeyIndexer::PassOver(const absl::Status& cause) {
   const auto number = static_cast<uint32_t>(reader_->segment().link.number);
   const auto begin = static_cast<uint32_t>(reader_->next_offset());
   reader_->PassOver();
-  holes_.push_back(
-      {.begin = {.segment_number = number, .offset = begin},
-       .end = {.segment_number = number, .offset = static_cast<uint32_t>(reader_->next_offset())}});
+  const Hole hole{
+      .begin = {.segment_number = number, .offset = begin},
+      .end = {.segment_number = number, .offset = static_cast<uint32_t>(reader_->next_offset())}};
+  if (!holes_.empty() && holes_.back().end == hole.begin) {
+    holes_.back().end = hole.end;
+  } else {
+    holes_.push_back(hole);
+  }
   return absl::OkStatus();
 }
 
 // Looks at some more entries for those whose records stand in what was passed over. Most of these
-// can be read by their places.
-absl::Status KeyIndexer::SettleHoles(const Records& records) {
-  std::vector<base::KeyId> key_ids;
-  SLIP_ASSIGN_OR_RETURN(
-      next_key_id_, records.visit_from(*next_key_id_, [&](const LocatedEntry& located) {
-        const bool is_in_hole =
-            std::any_of(holes_.begin(), holes_.end(), [&located](const Hole& hole) {
-              return hole.begin <= located.location && located.location < hole.end;
-            });
-        if (is_in_hole) key_ids.push_back(located.entry.key_id);
-        return true;
-      }));
-  for (const base::KeyId& key_id : key_ids) SLIP_RETURN_IF_ERROR(records.settle_entry(key_id));
-  return absl::OkStatus();
+// can be read by their places. Returns false while the device fails: the build waits for it.
+absl::StatusOr<bool> KeyIndexer::SettleHoles(const Records& records) {
+  const auto note = [this](const LocatedEntry& located) {
+    const bool is_in_hole = std::ranges::any_of(holes_, [&located](const Hole& hole) {
+      return hole.begin <= located.location && located.location < hole.end;
+    });
+    if (is_in_hole) unsettled_.push_back(located.entry.key_id);
+    return true;
+  };
+  if (unsettled_.empty()) {
+    SLIP_ASSIGN_OR_RETURN(next_key_id_, records.visit_from(*next_key_id_, note));
+  }
+  for (; !unsettled_.empty(); unsettled_.pop_back()) {
+    const absl::Status settled = records.settle_entry(unsettled_.back());
+    const bool may_pass = absl::IsUnavailable(settled) || absl::IsPermissionDenied(settled);
+    if (may_pass && log_->status().ok()) return false;
+    SLIP_RETURN_IF_ERROR(settled);
+  }
+  return true;
 }
 
 absl::Status KeyIndexer::Take(const LocatedRecord& located, const Records& records) {

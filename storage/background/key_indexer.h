@@ -38,7 +38,7 @@ class KeyIndexer {
   struct Records {
     // Tells the index, under the lock of the shard, what has become of `key` by now.
     absl::FunctionRef<absl::Status(absl::string_view key)> settle;
-    // Does so for the key of an entry, if its record can be read.
+    // Does so for the key of an entry, unless it is in quarantine. Errors as Engine::GetRecord.
     absl::FunctionRef<absl::Status(const base::KeyId& key_id)> settle_entry;
     // As Scrubber::Records::VisitFrom.
     absl::FunctionRef<absl::StatusOr<absl::optional<base::KeyId>>(
@@ -123,7 +123,7 @@ class KeyIndexer {
   absl::StatusOr<bool> StepBuild(size_t bytes, const Records& records);
   absl::Status ReadSome(size_t bytes, const Records& records);
   absl::Status PassOver(const absl::Status& cause);
-  absl::Status SettleHoles(const Records& records);
+  absl::StatusOr<bool> SettleHoles(const Records& records);
   absl::Status Take(const LocatedRecord& located, const Records& records);
   absl::Status SyncLog() { return log_->Flush(Log::Mode::kSync).status(); }
 
@@ -158,6 +158,7 @@ class KeyIndexer {
   };
   std::vector<Hole> holes_;
   absl::optional<base::KeyId> next_key_id_;
+  std::vector<base::KeyId> unsettled_;  // Found by that walk.
 };
 
 }  // namespace slipstream::storage

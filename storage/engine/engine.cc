@@ -151,7 +151,9 @@ absl::StatusOr<CurrentRecord> EngineImpl::ReadCurrent(const base::KeyId& key_id,
     CurrentRecord current;
     SLIP_ASSIGN_OR_RETURN(const absl::optional<LocatedEntry> located, FindEntry(key_id));
     if (!located.has_value()) return current;
-    if (located->damaged) {
+    const bool has_expired =
+        reader_now.has_value() && IsExpired(located->entry.expires_at_ms, *reader_now);
+    if (located->damaged && !has_expired) {
       return RecordDamaged(located->location,
                            located->entry.value_dropped
                                ? "the value was dropped before its time, while a clock was ahead"

@@ -196,7 +196,7 @@ absl::Status EngineImpl::LoadManifest() {
   if (absl::IsNotFound(manifest.status())) return absl::OkStatus();
   if (absl::IsDataLoss(manifest.status())) {
     report_.manifest_damaged = true;
-    if (options_.on_damage == OnDamage::kServeRest) return absl::OkStatus();
+    if (options_.on_damage != OnDamage::kRefuse) return absl::OkStatus();
     return base::WithReason(
         absl::DataLossError(absl::StrCat(
             manifest.status().message(),

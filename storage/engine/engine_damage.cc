@@ -9,6 +9,7 @@
 #include "base/coding.h"
 #include "base/digest.h"
 #include "base/error_reason.h"
+#include "base/status_macros.h"
 #include "storage/engine/engine_impl.h"
 
 namespace slipstream::storage {
@@ -57,7 +58,7 @@ uint64_t DamageId(const std::vector<DamagedRange>& ranges) {
 // Refuses damage that cost records, unless it may be served around or was accepted before.
 absl::Status EngineImpl::JudgeDamage(const std::vector<DamagedRange>& damaged) const {
   if (identity_.Accepts(DamageId(damaged))) return absl::OkStatus();
-  if (options_.on_damage == OnDamage::kServeRest) return absl::OkStatus();
+  if (options_.on_damage != OnDamage::kRefuse) return absl::OkStatus();
   std::vector<std::string> shown;
   for (const DamagedRange& range : damaged) {
     if (range.lost_count() != 0 && shown.size() < kRangesShownMax) shown.push_back(Describe(range));
@@ -68,6 +69,32 @@ absl::Status EngineImpl::JudgeDamage(const std::vector<DamagedRange>& damaged) c
           "alone, restore a backup or accept the loss.",
           directory_, SayHowManyAreLost(damaged), absl::StrJoin(shown, ", "))),
       base::kReasonLogDamaged);
+}
+
+// Decides whether the damage that this start has found is an open loss.
+void EngineImpl::JudgeLoss(uint64_t damage_id) {
+  const bool was_open = identity_.has_open_loss();
+  has_open_loss_ = damage_id != 0 && options_.on_damage != OnDamage::kServeRest &&
+                   (was_open || !identity_.Accepts(damage_id));
+  report_.open_loss_id = has_open_loss_ ? damage_id : 0;
+  report_.has_regained = was_open && damage_id == 0;
+}
+
+absl::Status EngineImpl::AcceptLoss() {
+  absl::MutexLock lock(&maintain_mutex_);
+  if (!has_open_loss_) return absl::OkStatus();
+  // What has replaced the lost records is durable before those are given up.
+  SLIP_RETURN_IF_ERROR(log_->Flush(Log::Mode::kSync).status());
+  if (report_.manifest_damaged) {
+    const absl::Status removed = fs_->Remove(JoinPath(directory_, kManifestFileName));
+    if (!absl::IsNotFound(removed)) SLIP_RETURN_IF_ERROR(removed);
+  }
+  Identity accepting = identity_;
+  accepting.flags &= ~kIdentityFlagOpenLoss;
+  SLIP_RETURN_IF_ERROR(WriteIdentity(fs_, directory_, accepting));
+  identity_.flags = accepting.flags;
+  has_open_loss_ = false;
+  return absl::OkStatus();
 }
 
 // The next start finds the accepted damage with that of `segment` or without, and must know both.

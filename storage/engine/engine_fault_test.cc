@@ -1,14 +1,18 @@
-// Makes every single call to the file system fail, once or for good, and expects that nothing that
-// was acknowledged is lost, that nothing crashes, and that errors say what they are.
+// Makes every call to the file system fail, once, in a row or for good, and expects that nothing
+// that was acknowledged is lost, that nothing crashes, and that errors say what they are.
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
+#include <tuple>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "base/check.h"
 #include "base/error_reason.h"
 #include "base/random.h"
 #include "base/testing/sample.h"
@@ -116,6 +120,109 @@ TEST_F(EngineFaultTest, SoMayEveryCallWhileTransactionsAreStreamed) {
   FailEveryCall(SmallOptions(), Writes::kStreamedToo);
   FailEveryCall(ColdOptions(), Writes::kStreamedToo);
 }
+
+// A store whose reads fail in a row, from each read of its start and its background work on.
+class FailedReadsTest : public ::testing::TestWithParam<std::tuple<Error, bool>> {
+ protected:
+  FailedReadsTest() {
+    Script script(&written_, options_, /*seed=*/7);
+    script.set_streams();
+    script.set_large_transactions();
+    script.set_collecting();
+    script.set_maintenance_per_step(1);
+    SLIP_CHECK_OK(script.Run(60, Script::OnError::kStop));
+    Engine& engine = *script.engine();
+    SLIP_CHECK_OK(engine.RaiseFloor({.hlc = engine.last_hlc()}));
+    SLIP_CHECK_OK(engine.Flush(Engine::FlushMode::kSync).status());
+    expected_ = LiveRecords(engine);
+    script.DropEngine();
+    options_.on_damage = OnDamage::kKeepRest;
+  }
+
+  // All that makes the root, by key.
+  static std::map<std::string, std::pair<base::Version, std::string>> LiveRecords(Engine& engine) {
+    std::map<std::string, std::pair<base::Version, std::string>> records;
+    for (const Entry& entry : testing::AllEntries(engine)) {
+      if (entry.tombstone) continue;
+      const absl::StatusOr<Record> record = engine.GetRecord(entry.key_id, nullptr);
+      EXPECT_OK(record);
+      if (record.ok()) records[record->key] = {record->version, record->value};
+    }
+    return records;
+  }
+
+  // Gives each job its turns, also those that wait for a rest. Their errors are the fault's.
+  static void Work(Engine& engine) {
+    for (size_t idle = 0, step = 0; idle <= Engine::kRestCalls + 8 && step < 2000; ++step) {
+      if (!engine.Maintain().value_or(false)) ++idle;
+      if (step % 8 == 0) engine.Scrub().IgnoreError();
+      const std::unique_ptr<KeyList> list = engine.ListKeys({}, KeyOrder::kRising);
+      if (step % 16 == 0 && list != nullptr) list->Next(100, 1 << 20, Noon()).IgnoreError();
+    }
+  }
+
+  void ExpectAll(Engine& engine) {
+    for (absl::optional<base::KeyId> next = base::KeyId{}; next.has_value();)
+      next = engine.Recheck(*next, Noon()).value().next;
+    Work(engine);
+    auto records = LiveRecords(engine);
+    records.erase("later");
+    EXPECT_EQ(records, expected_);
+    EXPECT_OK(testing::CheckList(engine, testing::AllEntries(engine)));
+  }
+
+  // Returns false if there is no such read.
+  bool FailReads(uint64_t first, uint64_t count) {
+    const std::unique_ptr<MemoryFileSystem> fs = written_.Clone();
+    const uint64_t before = fs->call_count(Operation::kRead);
+    fs->InjectFault({.operation = Operation::kRead,
+                     .call = first,
+                     .error = std::get<0>(GetParam()),
+                     .count = count});
+    base::Random rng(first);
+    absl::StatusOr<std::unique_ptr<Engine>> engine =
+        Engine::Open(fs.get(), kDirectory, options_, &rng, nullptr);
+    if (engine.ok()) {
+      // The log goes on behind what was not read.
+      (*engine)->Write({{.key = "later", .value = "v"}}, Atomicity::kEach, Noon()).IgnoreError();
+      (*engine)->Flush(Engine::FlushMode::kSync).IgnoreError();
+      Work(**engine);
+    }
+    const bool is_reached = fs->call_count(Operation::kRead) - before >= first;
+    fs->ClearFaults();
+    if (engine.ok() && (*engine)->status().ok() && (*engine)->recovery_report().open_loss_id == 0)
+      ExpectAll(**engine);
+    if (engine.ok()) engine->reset();
+    engine = Engine::Open(fs.get(), kDirectory, options_, &rng, nullptr);
+    EXPECT_OK(engine);
+    if (!engine.ok()) return false;
+    const RecoveryReport& report = (*engine)->recovery_report();
+    EXPECT_EQ(report.open_loss_id, 0u) << report.damaged.back().cause;
+    ExpectAll(**engine);
+    return is_reached;
+  }
+
+  Options options_ = std::get<1>(GetParam()) ? ColdOptions() : SmallOptions();
+  MemoryFileSystem written_;
+  std::map<std::string, std::pair<base::Version, std::string>> expected_;
+};
+
+TEST_P(FailedReadsTest, CostNoKeyOnceTheDiskIsMended) {
+  ASSERT_GT(expected_.size(), 3u);
+  const uint64_t stride = base::testing::IsSample() ? 5 : 1;
+  for (const uint64_t count : {2, 7, 1'000'000}) {
+    for (uint64_t first = 1;; first += stride) {
+      SCOPED_TRACE(absl::StrCat(count, " reads from number ", first));
+      const bool is_reached = FailReads(first, count);
+      ASSERT_FALSE(HasFailure());
+      if (!is_reached) break;
+    }
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(All, FailedReadsTest,
+                         ::testing::Combine(::testing::Values(Error::kDevice, Error::kLostSector),
+                                            ::testing::Bool()));
 
 TEST_F(EngineFaultTest, FailedSyncStopsTheEngineForGood) {
   Open();

@@ -72,6 +72,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::StatusOr<bool> CountExpired(absl::Time now) override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   uint64_t expired_count() const override { return expired_count_.count(); }
   void PauseCompaction(bool paused) override { compaction_is_paused_ = paused; }
+  absl::Status AcceptLoss() override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   absl::Status Close() override ABSL_LOCKS_EXCLUDED(maintain_mutex_);
   Lsn durable_lsn() const override { return log_->durable_lsn(); }
   Lsn appended_lsn() const override { return log_->appended_lsn(); }
@@ -95,6 +96,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   absl::Status LoadIndex(Runs& runs);
   absl::Status DiscardIndex();
   absl::Status JudgeDamage(const std::vector<DamagedRange>& damaged) const;
+  void JudgeLoss(uint64_t damage_id);
   absl::Status BeginLife(base::Random* rng, uint64_t damage_id);
   absl::Status Restore(const RecoveredRecord& recovered);
   absl::Status NotifyAll();
@@ -221,6 +223,7 @@ class EngineImpl final : public Engine, Compactor::Records, Evacuator::Records, 
   std::unique_ptr<Scrubber> scrubber_;
   FoundDamage found_damage_;
   std::atomic<bool> compaction_is_paused_{false};
+  std::atomic<bool> has_open_loss_{false};  // What looks dead may not be, so nothing is compacted.
   HotMemory hot_;
   Collector collector_{{&keydir_, &hot_, &value_cache_, observer_}};
   ExpirySweep expiry_sweep_{&collector_};  // The steps of these four are under maintain_mutex_.

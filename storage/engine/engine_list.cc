@@ -33,6 +33,7 @@ class IndexedList final : public KeyList {
         indexer_(indexer),
         floor_(engine->floor()),
         build_number_(cut.build_number),
+        has_holes_(cut.has_holes),
         keys_(std::move(cut.newest_first), order) {}
 
   absl::StatusOr<KeyBatch> Next(size_t count_max, size_t bytes_max, absl::Time now) override {
@@ -62,7 +63,8 @@ class IndexedList final : public KeyList {
       if (has_ended_) return absl::OkStatus();
       const KeyState state = keys_.state();
       if (state == KeyState::kGone || (IsBound(state) && HasLapsed(state, floor_))) continue;
-      if (MayExpire(state)) may_expire.push_back(batch.size());
+      // The delete of a collected key may stand in a hole.
+      if (MayExpire(state) || has_holes_) may_expire.push_back(batch.size());
       batch.Add(keys_.key());
     }
     last_key_.assign(keys_.key().data(), keys_.key().size());
@@ -91,6 +93,7 @@ class IndexedList final : public KeyList {
   KeyIndexer* const indexer_;
   const Floor floor_;
   const uint64_t build_number_;
+  const bool has_holes_;
   KeyMerge keys_;
   bool has_ended_ = false;
   std::string last_key_;

@@ -129,7 +129,7 @@ absl::StatusOr<bool> EngineImpl::TakeStep() {
   }
   if (!more.ok() && !absl::IsResourceExhausted(more.status())) return more;
   absl::StatusOr<bool> compacted = false;
-  const bool may_compact = !compaction_is_paused_ || log_->is_out_of_space();
+  const bool may_compact = !has_open_loss_ && (!compaction_is_paused_ || log_->is_out_of_space());
   if (checkpointer_->idle() && may_compact) {
     SLIP_ASSIGN_OR_RETURN(const bool evacuates, StepEvacuator());
     if (evacuates) return true;
@@ -157,6 +157,7 @@ absl::StatusOr<bool> EngineImpl::FreeForDeletes() {
   // It would keep compaction off, and takes space itself.
   if (!checkpointer_->idle()) checkpointer_->Abandon();
   key_indexer_.AbandonMerge();
+  if (has_open_loss_) return false;
   SLIP_ASSIGN_OR_RETURN(const bool compacts, compactor_->Step(Compactor::Effort::kForDeletes));
   if (compacts || keydir_.stats().complete) return compacts;
   // That finds out what else is dead.
@@ -209,7 +210,8 @@ BackgroundStats EngineImpl::PublishBackground() {
 void EngineImpl::UpdateLateness() {
   const auto debt_bytes = static_cast<double>(PublishBackground().compaction.debt_bytes);
   const auto log_bytes = static_cast<double>(std::max<uint64_t>(log_->stats().log_bytes, 1));
-  double times = compaction_is_paused_ ? 0 : WrittenPerStep(debt_bytes / log_bytes);
+  double times =
+      compaction_is_paused_ || has_open_loss_ ? 0 : WrittenPerStep(debt_bytes / log_bytes);
   compaction_is_late_ = times != 0;
   if (times == 0 && CheckpointDebtBytes() != 0) times = kWrittenPerStepOfCheckpoint;
   help_.bytes_per_step.store(static_cast<uint64_t>(times * options_.compaction_step_bytes),

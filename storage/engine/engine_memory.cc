@@ -175,8 +175,10 @@ absl::StatusOr<bool> EngineImpl::StepKeyIndexer() {
   const auto settle = [this](absl::string_view key) { return SettleKey(key); };
   const auto settle_entry = [this](const base::KeyId& key_id) {
     const absl::StatusOr<Record> record = GetRecord(key_id, nullptr);
-    // What cannot be read is in quarantine, or gone with its device.
-    return record.ok() ? SettleKey(record->key) : log_->status();
+    if (record.ok()) return SettleKey(record->key);
+    // The index hears of a key when it leaves quarantine, and needs none that was collected.
+    const bool is_settled = absl::IsDataLoss(record.status()) || absl::IsNotFound(record.status());
+    return is_settled ? log_->status() : record.status();
   };
   const auto visit_from = [this](const base::KeyId& first,
                                  absl::FunctionRef<bool(const LocatedEntry&)> visit) {

@@ -293,6 +293,9 @@ absl::Status EngineImpl::Recover(base::Random* rng) {
   report_ = std::move(recovery.report);
   for (const DamagedRange& range : report_.damaged) found_damage_.Know(range);
   // A damaged identity does not know its node; the segments, if there are any, do.
+  if (recovery.node_id == 0 && !report_.unread_pages.empty())
+    return absl::UnavailableError(
+        absl::StrCat(directory_, ": nothing can be read that names its node"));
   identity_.node_id = recovery.node_id != 0 ? recovery.node_id : NonZero(rng);
   const uint64_t damage_id = DamageId(report_.damaged);
   identity_.durable_lsn = recovery.tail.last_lsn;
@@ -308,6 +311,9 @@ absl::Status EngineImpl::Recover(base::Random* rng) {
 
 // Makes what works on the log, which goes on at `tail`.
 void EngineImpl::OpenLog(LogTail tail, base::Random rng) {
+  for (const auto& segment : tail.segments) {
+    if (segment->damaged) found_damage_.NoteSegment(segment->number);
+  }
   const LogOptions log_options{
       .node_id = identity_.node_id,
       .segment_bytes = options_.segment_bytes,
@@ -380,7 +386,8 @@ absl::Status EngineImpl::LoadIndex(Runs& runs) {
              !absl::IsDataLoss(loaded.status())) {
     return loaded.status();
   }
-  if (!loaded_.has_value()) return DiscardIndex();
+  // What was derived during an open loss lacks the records that may have returned since.
+  if (!loaded_.has_value() || identity_.has_open_loss()) return DiscardIndex();
   for (const uint64_t number : loaded_->index.run_numbers) {
     absl::StatusOr<std::shared_ptr<const SortedRun>> run =
         SortedRun::Open(fs_, directory_, {.node_id = identity_.node_id, .run_number = number});
@@ -476,7 +483,9 @@ absl::Status EngineImpl::Restore(const RecoveredRecord& recovered) {
 // Decides whether this is the actor's next life or a new actor's, and writes it down.
 absl::Status EngineImpl::BeginLife(base::Random* rng, uint64_t damage_id) {
   RaiseToManifest();
-  const bool new_damage = !identity_.Accepts(damage_id);
+  JudgeLoss(damage_id);
+  const bool gives_up = identity_.has_open_loss() && damage_id != 0 && !has_open_loss_;
+  const bool new_damage = !identity_.Accepts(damage_id) || gives_up;
   // Under these policies versions and dots may have been handed out that the disk never saw.
   const bool forgetful = !report_.clean && identity_.sync_policy != SyncPolicy::kAlways;
   const bool has_no_actor = identity_.actor == 0;  // Created, or the identity was damaged.
@@ -500,10 +509,10 @@ absl::Status EngineImpl::BeginLife(base::Random* rng, uint64_t damage_id) {
     identity_.accepted_damage = damage_id;
     identity_.remaining_damage = 0;
   }
-  identity_.flags = kIdentityFlagAllNumbers;
+  identity_.flags = kIdentityFlagAllNumbers | (has_open_loss_ ? kIdentityFlagOpenLoss : 0);
   identity_.sync_policy = options_.sync;
   SLIP_RETURN_IF_ERROR(WriteIdentity(fs_, directory_, identity_));
-  if (!report_.manifest_damaged) return absl::OkStatus();
+  if (!report_.manifest_damaged || has_open_loss_) return absl::OkStatus();
   // Only now that there is a new actor. What is missing is accepted damage from here on.
   SLIP_RETURN_IF_ERROR(fs_->Remove(JoinPath(directory_, kManifestFileName)));
   return fs_->SyncDirectory(directory_);
@@ -540,7 +549,7 @@ absl::Status EngineImpl::Close() {
   SLIP_RETURN_IF_ERROR(log_->WriteWitness());
   identity_.durable_lsn = log_->durable_lsn();
   identity_.last_hlc = clock_.last();
-  identity_.flags = kIdentityFlagClean;
+  identity_.flags = kIdentityFlagClean | (identity_.flags & kIdentityFlagOpenLoss);
   return WriteIdentity(fs_, directory_, identity_);
 }
 

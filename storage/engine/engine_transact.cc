@@ -97,7 +97,7 @@ absl::Status EngineImpl::CheckGuard(const Guard& guard, absl::Time now,
     const base::KeyId& key_id = guard.key_ids[i];
     const absl::optional<LocatedEntry> located =
         collector_.Visible(locked.shard(key_id.shard()).table.Find(key_id));
-    if (located.has_value() && located->damaged &&
+    if (located.has_value() && located->damaged && !IsExpired(located->entry.expires_at_ms, now) &&
         guard.preconditions[i].kind != Precondition::Kind::kLacking) {
       return base::WithReason(
           absl::DataLossError(absl::StrFormat(

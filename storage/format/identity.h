@@ -25,6 +25,7 @@ inline constexpr absl::string_view kIdentityFileName = "identity";
 inline constexpr uint64_t kIdentityMagic = 0x4e454449'50494c53;  // "SLIPIDEN"
 inline constexpr uint32_t kIdentityFlagClean = 1;
 inline constexpr uint32_t kIdentityFlagAllNumbers = 2;
+inline constexpr uint32_t kIdentityFlagOpenLoss = 4;
 
 // The file as it stands on disk.
 struct Identity {
@@ -52,6 +53,8 @@ struct Identity {
   bool clean() const { return (flags & kIdentityFlagClean) != 0; }
   // Whether the life that wrote this leaves out no number when it makes segments.
   bool has_all_numbers() const { return (flags & kIdentityFlagAllNumbers) != 0; }
+  // Whether the records that `accepted_damage` has cost are still missed.
+  bool has_open_loss() const { return (flags & kIdentityFlagOpenLoss) != 0; }
 };
 inline constexpr size_t kIdentityBytes = 128;
 

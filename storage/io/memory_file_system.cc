@@ -63,12 +63,13 @@ absl::Status MemoryFileSystem::Enter(Operation operation, absl::string_view path
     const Fault& fault = pending.fault;
     if (fault.operation.has_value() && *fault.operation != operation) continue;
     ++pending.seen_count;
-    const bool due =
-        fault.lasting ? pending.seen_count >= fault.call : pending.seen_count == fault.call;
+    const bool due = pending.seen_count >= fault.call &&
+                     (fault.lasting || pending.seen_count - fault.call < fault.count);
     if (!due || !result.ok()) continue;
     result = fault.error == Fault::Error::kDiskFull
                  ? DiskFull(path)
                  : absl::UnavailableError(absl::StrFormat("%s: input/output error", path));
+    if (fault.error == Fault::Error::kLostSector) result = absl::DataLossError(result.message());
   }
   return result;
 }
@@ -510,6 +511,11 @@ void MemoryFileSystem::LoseSector(absl::string_view path, uint64_t offset) {
   SLIP_CHECK(inode != nullptr);
   SLIP_CHECK(offset < inode->bytes);
   inode->lost.insert(offset / kSectorBytes);
+}
+
+void MemoryFileSystem::MendSectors() {
+  absl::MutexLock lock(&mutex_);
+  for (const std::shared_ptr<Inode>& inode : Inodes()) inode->lost.clear();
 }
 
 std::string MemoryFileSystem::Contents(absl::string_view path) const {

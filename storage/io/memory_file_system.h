@@ -57,7 +57,8 @@ class MemoryFileSystem : public FileSystem {
     absl::optional<Operation> operation;  // nullopt: calls of any kind count and fail.
     uint64_t call = 1;                    // The first call to fail, from 1, counted from now.
     bool lasting = false;                 // All later ones fail too.
-    enum class Error { kDevice, kDiskFull } error = Error::kDevice;
+    enum class Error { kDevice, kDiskFull, kLostSector } error = Error::kDevice;
+    uint64_t count = 1;  // Of the calls that fail in a row, if it is not lasting.
   };
 
   static constexpr size_t kSectorBytes = 512;
@@ -130,6 +131,8 @@ class MemoryFileSystem : public FileSystem {
   void FlipBit(absl::string_view path, uint64_t offset, int bit);
   // Makes each read of the sector at `offset` fail with DATA_LOSS, until it is written.
   void LoseSector(absl::string_view path, uint64_t offset);
+  // Gives all lost sectors back, as they were.
+  void MendSectors();
   std::string Contents(absl::string_view path) const;
   void Install(absl::string_view path, absl::string_view bytes);
 

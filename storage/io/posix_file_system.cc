@@ -13,6 +13,8 @@
 #include <cerrno>
 #include <climits>
 #include <cstring>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -148,6 +150,25 @@ class PosixDirectoryLock : public DirectoryLock {
   const Descriptor descriptor_;
 };
 
+// Whether the device gives the first page of another file in the directory of `path`, if there is
+// one. Without that, a small file would be taken for damaged whenever all reads fail.
+bool ReadsBeside(const std::filesystem::path& path) {
+  constexpr int kTriesMax = 4;
+  int try_count = 0;
+  std::error_code error;
+  for (std::filesystem::directory_iterator each(path.parent_path(), error), end;
+       !error && each != end && try_count < kTriesMax; each.increment(error)) {
+    if (each->path().filename() == path.filename() || !each->is_regular_file(error)) continue;
+    const Descriptor other(::open(each->path().c_str(), O_RDONLY | O_CLOEXEC));
+    struct stat facts = {};
+    if (::fstat(other.get(), &facts) != 0 || facts.st_size == 0) continue;
+    ::posix_fadvise(other.get(), 0, kDirectAlignment, POSIX_FADV_DONTNEED);
+    if (char byte = 0; ::pread(other.get(), &byte, 1, 0) > 0) return true;
+    ++try_count;
+  }
+  return try_count == 0;
+}
+
 class PosixFile : public File {
  public:
   PosixFile(std::string path, Descriptor descriptor, IoPath io_path)
@@ -181,7 +202,7 @@ class PosixFile : public File {
   }
 
   // Whether the device still gives a page of the file outside the range from `begin` to `end`. If
-  // the file has no other, that it is still found has to do.
+  // the file has no other, the files beside it are asked.
   bool ReadsElsewhere(uint64_t begin, uint64_t end) const {
     const uint64_t page_count = Size().value_or(0) / kDirectAlignment;
     AlignedBuffer page(kDirectAlignment);
@@ -193,7 +214,7 @@ class PosixFile : public File {
         return true;
     }
     const bool is_all = begin < kDirectAlignment && end >= page_count * kDirectAlignment;
-    return is_all && ::access(PresentPath().c_str(), F_OK) == 0;
+    return is_all && ::access(PresentPath().c_str(), F_OK) == 0 && ReadsBeside(PresentPath());
   }
 
   absl::Status Write(uint64_t offset, absl::string_view bytes) override {

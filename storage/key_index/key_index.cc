@@ -94,6 +94,8 @@ absl::StatusOr<bool> KeyIndex::TakeUp(const Location& needed) {
   if (!catalog.ok() || catalog->node_id != options_.node_id || catalog->position < needed) {
     return false;
   }
+  // It may lack keys that were in quarantine then, and that this life can read.
+  if (catalog->has_holes) return false;
   KeyRuns runs;
   for (const uint64_t number : catalog->run_numbers) {
     absl::StatusOr<std::shared_ptr<const KeyRun>> run = KeyRun::Open(
@@ -107,8 +109,6 @@ absl::StatusOr<bool> KeyIndex::TakeUp(const Location& needed) {
   next_run_number_ = catalog->next_run_number;
   position_ = catalog->position;
   catalog_position_ = catalog->position;
-  has_holes_ = catalog->has_holes;
-  wants_every_write_ = has_holes_;
   return true;
 }
 
@@ -125,7 +125,9 @@ absl::Status KeyIndex::Unload() {
 absl::optional<KeyIndex::Cut> KeyIndex::CutOf(const ListRange& range, KeyOrder order) const {
   const uint64_t build_number = this->build_number();
   if (!is_whole_.load(std::memory_order_acquire)) return absl::nullopt;
-  Cut cut{.newest_first = layers_.Cursors(range, order), .build_number = build_number};
+  Cut cut{.newest_first = layers_.Cursors(range, order),
+          .build_number = build_number,
+          .has_holes = wants_every_write()};
   // Else the layers may have been emptied before they were looked at.
   if (this->build_number() != build_number) return absl::nullopt;
   return cut;

@@ -57,6 +57,7 @@ class KeyIndex {
   struct Cut {
     KeyCursors newest_first;
     uint64_t build_number = 0;  // Of the builds so far: tells whether the index is still the same.
+    bool has_holes = false;     // The build has passed over a part of the log.
   };
   // Returns it; nullopt while a build is under way.
   absl::optional<Cut> CutOf(const ListRange& range, KeyOrder order) const;

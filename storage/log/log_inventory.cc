@@ -50,6 +50,13 @@ bool HoldsFrames(const FoundSegment& found, absl::string_view bytes) {
   return !is_old;
 }
 
+// Returns whether the first page of a segment without a good header may have had one.
+bool MayBeActivated(const FoundSegment& found, absl::string_view bytes) {
+  const absl::string_view page = bytes.substr(0, kPageBytes);
+  return !IsZero(page) &&
+         page != EncodeRecycledPage(found.segment->number, found.recycled_incarnation);
+}
+
 // Returns whether a segment without frames is as it was prepared.
 bool IsPrepared(const FoundSegment& found, absl::string_view bytes) {
   if (found.recycled_incarnation == 0) return IsZero(bytes);
@@ -109,7 +116,9 @@ class InventoryTaker {
   absl::Status ReadHeaderPage(const File& file, FoundSegment& found) {
     const uint64_t number = found.segment->number;
     AlignedBuffer buffer(kPageBytes);
-    SLIP_RETURN_IF_ERROR(ReadWhatIsLeft(file, 0, kPageBytes, buffer.data()));
+    std::vector<uint64_t> lost;
+    SLIP_RETURN_IF_ERROR(ReadWhatIsLeft(file, 0, kPageBytes, buffer.data(), &lost));
+    found.is_header_unread = !lost.empty();
     const absl::string_view page = buffer.view();
     const absl::optional<RecycledMark> mark = ReadRecycledMark(page);
     if (mark.has_value() && mark->segment_number == number) {
@@ -121,7 +130,9 @@ class InventoryTaker {
     if (absl::IsFailedPrecondition(header.status())) {
       return ForeignSegment(found.path, header.status().message());
     }
-    if (!header.ok()) {
+    if (found.is_header_unread) {
+      found.header_problem = "the header cannot be read";
+    } else if (!header.ok()) {
       found.header_problem = IsZero(page) ? "no header" : std::string(header.status().message());
     } else if (header->segment_number != number) {
       found.header_problem = absl::StrFormat("header of segment %d", header->segment_number);
@@ -149,9 +160,12 @@ class InventoryTaker {
       const FoundSegment& last = in_use.back();
       bool is_ready = false;
       if (last.segment->bytes != 0) {
-        SLIP_ASSIGN_OR_RETURN(const absl::string_view bytes,
-                              ReadSegmentBytes(fs_, last.path, last.segment->bytes, buffer_));
-        if (HoldsFrames(last, bytes)) return absl::OkStatus();
+        std::vector<uint64_t> lost;
+        SLIP_ASSIGN_OR_RETURN(
+            const absl::string_view bytes,
+            ReadSegmentBytes(fs_, last.path, last.segment->bytes, buffer_, &lost));
+        const bool hides_frames = !lost.empty() && lost.back() != 0 && MayBeActivated(last, bytes);
+        if (hides_frames || HoldsFrames(last, bytes)) return absl::OkStatus();
         const bool is_prepared = IsPrepared(last, bytes);
         if (!is_prepared && IsZero(bytes.substr(0, kPageBytes))) NoteRot(*last.segment);
         is_ready = is_prepared && options_.MayPrepare(last.segment->bytes);

@@ -35,6 +35,7 @@ struct FoundSegment {
   uint64_t recycled_incarnation = 0;     // As its mark says; 0: it has none.
   std::string header_problem;
   bool has_our_magic = false;
+  bool is_header_unread = false;  // The device did not give that page.
 };
 
 struct LogInventory {

@@ -17,6 +17,7 @@
 #include "storage/format/stream_commit.h"
 #include "storage/io/aligned_buffer.h"
 #include "storage/log/log_inventory.h"
+#include "storage/log/open_end.h"
 #include "storage/log/segment_bytes.h"
 
 namespace slipstream::storage {
@@ -26,6 +27,7 @@ namespace {
 struct ScannedSegment : FoundSegment {
   absl::optional<SegmentExpectation> expectation;  // nullopt: it was not.
   std::vector<DamagedRange> unreported;  // Of one read for a Commit, what concerned none so far.
+  std::vector<uint64_t> lost;            // The pages that the device did not give, rising.
 };
 
 class Recovery {
@@ -50,7 +52,7 @@ class Recovery {
 
  private:
   void TakeOver(LogInventory& inventory) {
-    for (FoundSegment& found : inventory.in_use) found_.push_back({std::move(found), {}, {}});
+    for (FoundSegment& found : inventory.in_use) found_.push_back({std::move(found), {}, {}, {}});
     result_.node_id = inventory.node_id;
     result_.tail.prepared = std::move(inventory.prepared);
     result_.abandoned_numbers = std::move(inventory.witness_numbers);
@@ -100,7 +102,8 @@ class Recovery {
     // A damaged one is read, so that every Open finds the same damage.
     if (known == options_.known_segments.end() || known->damaged || !link.has_value() ||
         !found.header.has_value() || link->incarnation != found.header->incarnation ||
-        link->end_offset > found.segment->bytes) {
+        link->end_offset > found.segment->bytes ||
+        IsOpenEnd(found.header->first_lsn, link->last_lsn)) {
       return false;
     }
     NoteGap(found.segment->number, found.header->first_lsn);
@@ -118,14 +121,13 @@ class Recovery {
   }
 
   absl::Status Read(size_t index) {
-    const ScannedSegment& found = found_[index];
+    ScannedSegment& found = found_[index];
     PassGaps(found.segment->number);
     if (Skip(index)) return absl::OkStatus();
-    std::vector<uint64_t> lost;
-    SLIP_ASSIGN_OR_RETURN(const absl::string_view bytes,
-                          ReadSegmentBytes(fs_, found.path, found.segment->bytes, buffer_, &lost));
-    SLIP_ASSIGN_OR_RETURN(const SegmentExpectation expectation, Expect(index, bytes));
-    found_[index].expectation = expectation;
+    SLIP_ASSIGN_OR_RETURN(const absl::string_view bytes, ReadBytes(found, buffer_));
+    SLIP_ASSIGN_OR_RETURN(SegmentExpectation expectation, Expect(index, bytes));
+    const Lsn open_lsn = TakeUpOpenEnd(index, expectation);
+    found.expectation = expectation;
     DropIfCutOff(expectation.first_lsn);
     NoteGap(found.segment->number, expectation.first_lsn);
     SegmentScan scan = ScanSegment(
@@ -135,6 +137,9 @@ class Recovery {
     const bool is_end = IsEnd(index);
     const bool is_unreadable = !found.header.has_value() && scan.frame_count == 0;
     if (is_end && is_unreadable && !scan.damaged.empty()) scan.damaged.back().is_open_ended = true;
+    const bool is_end_unread =
+        !expectation.end.has_value() &&
+        IsEndUnread(scan, bytes.size(), open_lsn != 0 ? FindUnreadPages(bytes) : found.lost);
     next_lsn_ = scan.next_lsn;
     Describe(found, expectation.incarnation, scan);
     if (!found.header.has_value()) found.segment->previous = GuessPrevious(index, expectation);
@@ -153,14 +158,19 @@ class Recovery {
     tail.goes_on = !scan.torn && found.header.has_value() &&
                    found.header->segment_bytes == found.segment->bytes;
     // If a segment has followed, nothing here was left by a crash: FinishTail says what is lost.
-    if (is_end && IsCutShort(found, scan)) {
-      NoteCut(found, scan.end_offset,
+    if (is_end_unread) {
+      NoteUnreadEnd(found, scan.end_offset);
+      // Without its header, the segment may have begun behind the LSNs that were left out.
+      const bool needs_lsns = is_end && (open_lsn == 0 || found.is_header_unread);
+      LeaveEndOpen(found, needs_lsns ? options_.durable_lsn + kOpenEndLsnCount : open_lsn);
+    } else if (open_lsn != 0) {
+      if (run_.UnfinishedFrom().has_value()) run_.Drop();
+      LeaveEndOpen(found, open_lsn);
+    } else if (is_end && IsCutShort(found, scan)) {
+      NoteCut(found, scan.end_offset, options_.durable_lsn,
               absl::StrFormat("is cut short at %d of %d bytes", found.segment->bytes,
                               found.header->segment_bytes));
-    } else if (is_end && found.header.has_value() && IsEndUnreadable(scan, lost)) {
-      NoteCut(found, scan.end_offset,
-              absl::StrFormat("cannot be read from offset %d on", scan.end_offset));
-      tail.goes_on = false;
+      next_lsn_ = std::max(next_lsn_, report.damaged.back().last_lsn + 1);
     } else if (is_end && scan.torn) {
       report.tail_cut = true;
       report.tail_segment_number = found.segment->number;
@@ -169,6 +179,49 @@ class Recovery {
       tail.is_torn = found.header.has_value();
     }
     return absl::OkStatus();
+  }
+
+  // Reads all of a segment. What the first read has given, a later one must give too.
+  absl::StatusOr<absl::string_view> ReadBytes(ScannedSegment& found,
+                                              absl::optional<AlignedBuffer>& buffer) {
+    std::vector<uint64_t> lost;
+    SLIP_ASSIGN_OR_RETURN(const absl::string_view bytes,
+                          ReadSegmentBytes(fs_, found.path, found.segment->bytes, buffer, &lost));
+    if (found.expectation.has_value()) {
+      if (std::ranges::includes(found.lost, lost)) return bytes;
+      return absl::UnavailableError(absl::StrCat("read ", found.path, ": it has begun to fail"));
+    }
+    if (found.is_header_unread && !std::ranges::contains(lost, 0)) lost.insert(lost.begin(), 0);
+    for (const uint64_t offset : lost) {
+      result_.report.unread_pages.push_back(
+          {.segment_number = static_cast<uint32_t>(found.segment->number),
+           .offset = static_cast<uint32_t>(offset)});
+    }
+    found.lost = std::move(lost);
+    return bytes;
+  }
+
+  // If an earlier start has left the segment's end open, has it read as the log's end is, and
+  // returns the last LSN that was left out. Else 0.
+  Lsn TakeUpOpenEnd(size_t index, SegmentExpectation& expectation) const {
+    const Lsn last_lsn = expectation.end.has_value()  ? expectation.end->last_lsn
+                         : index + 1 == found_.size() ? options_.durable_lsn
+                                                      : 0;
+    if (!IsOpenEnd(expectation.first_lsn, last_lsn)) return 0;
+    expectation.end.reset();
+    expectation.durable_lsn = DurableAtOpenEnd(expectation.first_lsn, last_lsn);
+    if (found_[index].header.has_value())
+      expectation.incarnation = found_[index].header->incarnation;
+    return last_lsn;
+  }
+
+  // The log goes on behind `last_lsn`, in another segment. This one leaves only as the oldest, as
+  // nothing else tells whether a transaction that it ends within was finished.
+  void LeaveEndOpen(const ScannedSegment& found, Lsn last_lsn) {
+    next_lsn_ = std::max(next_lsn_, last_lsn + 1);
+    found.segment->last_lsn = next_lsn_ - 1;
+    found.segment->damaged = true;
+    result_.tail.goes_on = false;
   }
 
   // Returns whether the log ends with the segment at `index`, as far as is known.
@@ -219,8 +272,7 @@ class Recovery {
                            const Location& effect) {
     ScannedSegment& found = found_[index];
     absl::optional<AlignedBuffer> buffer;  // The Commit that is applied stands in buffer_.
-    SLIP_ASSIGN_OR_RETURN(const absl::string_view bytes,
-                          ReadSegmentBytes(fs_, found.path, found.segment->bytes, buffer));
+    SLIP_ASSIGN_OR_RETURN(const absl::string_view bytes, ReadBytes(found, buffer));
     const bool is_first_read = !found.expectation.has_value();
     if (is_first_read) {
       SLIP_ASSIGN_OR_RETURN(found.expectation, Expect(index, bytes));
@@ -436,16 +488,15 @@ class Recovery {
     return scan.torn || scan.end_offset >= bytes;
   }
 
-  // Returns whether the frames end where the device has `lost` a page. What cannot be read is not
-  // known to be torn: it may have been acknowledged.
-  static bool IsEndUnreadable(const SegmentScan& scan, absl::Span<const uint64_t> lost) {
-    return std::any_of(lost.begin(), lost.end(), [&scan](uint64_t page) {
-      return page + kPageBytes > scan.end_offset && (scan.torn || page <= scan.end_offset);
-    });
+  void NoteUnreadEnd(const ScannedSegment& found, uint64_t end_offset) {
+    NoteCut(found, end_offset, found.expectation->durable_lsn,
+            absl::StrFormat("cannot be read from offset %d on", end_offset));
+    result_.report.damaged.back().is_open_ended = true;
   }
 
-  // Reports what stood after `end_offset` in the last segment, as one record if nothing is known.
-  void NoteCut(const ScannedSegment& found, uint64_t end_offset, absl::string_view cause) {
+  // Reports what stood after `end_offset` in a segment, as one record if nothing is known.
+  void NoteCut(const ScannedSegment& found, uint64_t end_offset, Lsn durable_lsn,
+               absl::string_view cause) {
     run_.NoteUnread();
     std::vector<DamagedRange>& damaged = result_.report.damaged;
     const bool noted = !damaged.empty() && damaged.back().lost_count() != 0 &&
@@ -454,12 +505,12 @@ class Recovery {
     if (noted) return;
     damaged.push_back({.segment_number = found.segment->number,
                        .first_offset = end_offset,
-                       .end_offset = found.header->segment_bytes,
+                       .end_offset = found.header.has_value() ? found.header->segment_bytes
+                                                              : found.segment->bytes,
                        .first_lsn = next_lsn_,
-                       .last_lsn = std::max(next_lsn_, options_.durable_lsn),
+                       .last_lsn = std::max(next_lsn_, durable_lsn),
                        .is_open_ended = true,
                        .cause = absl::StrCat("segment ", found.segment->number, " ", cause)});
-    next_lsn_ = damaged.back().last_lsn + 1;
   }
 
   // Reports the records behind the last one that was read, as one if nothing is known.

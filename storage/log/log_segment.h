@@ -12,12 +12,19 @@
 #include "storage/format/segment.h"
 #include "storage/io/file_system.h"
 #include "storage/key_state.h"
+#include "storage/recovery_report.h"
 
 namespace slipstream::storage {
 
 // Positions order all places of a log in one number.
 inline uint64_t PositionOf(uint64_t segment_number, uint64_t offset) {
   return (segment_number << 32) | offset;
+}
+
+// A segment that claims far more records than fit into any has an *open end*: a start has left
+// LSNs out behind it, and each later one looks for its frames anew.
+inline bool IsOpenEnd(Lsn first_lsn, Lsn last_lsn) {
+  return last_lsn >= first_lsn + kOpenEndLsnCount / 2;
 }
 
 // A segment that is in use or prepared. Its owner says which lock guards it; what is atomic, none.
@@ -35,7 +42,7 @@ struct LogSegment {
   // Known when it takes no more frames.
   uint64_t end_offset = 0;
   Lsn last_lsn = 0;
-  bool damaged = false;      // Open reported damage of it.
+  bool damaged = false;      // Open reported damage of it, or found an open end.
   bool is_reserved = false;  // In this life, by File::Reserve.
 
   std::atomic<uint64_t> record_bytes{0};  // Of its Puts and Deletes.

@@ -14,7 +14,7 @@ absl::Status ReadWhatIsLeft(const File& file, uint64_t offset, size_t count, cha
   const absl::Status status = file.Read(offset, count, destination);
   if (!absl::IsDataLoss(status)) return status;
   if (count <= kPageBytes) {
-    std::memset(destination, 0xff, count);
+    std::memset(destination, kUnreadByte, count);
     if (lost != nullptr) lost->push_back(offset);
     return absl::OkStatus();
   }

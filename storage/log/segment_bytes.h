@@ -14,6 +14,9 @@
 
 namespace slipstream::storage {
 
+// What stands for the bytes of a page that was not read, in memory and in a snapshot.
+inline constexpr char kUnreadByte = '\xff';
+
 // As File::Read, of whole pages. Those that the device has lost are filled with bytes that fail
 // every check, and their offsets are appended to `lost`, rising, unless that is null.
 absl::Status ReadWhatIsLeft(const File& file, uint64_t offset, size_t count, char* destination,

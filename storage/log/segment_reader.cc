@@ -44,7 +44,8 @@ absl::StatusOr<const LocatedRecord*> SegmentReader::Current() {
     }
   }
   if (next_ < records_.size()) return &records_[next_];
-  if (!resumes_ && next_lsn_ != segment_.link.last_lsn + 1) {
+  if (!resumes_ && next_lsn_ != segment_.link.last_lsn + 1 &&
+      !IsOpenEnd(next_lsn_, segment_.link.last_lsn)) {
     return absl::DataLossError(absl::StrFormat("segment %d ends before LSN %d, not after LSN %d",
                                                segment_.link.number, next_lsn_,
                                                segment_.link.last_lsn));
