@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/accept_loss_command.h"
 #include "cli/cert_command.h"
 #include "cli/cluster_commands.h"
 #include "cli/diff_command.h"
@@ -60,6 +61,7 @@ int main(int argc, char** argv) {
   slipstream::cli::ClusterCommands cluster_commands;
   slipstream::cli::MemberCommand member_command;
   slipstream::cli::FailoverCommand failover_command;
+  slipstream::cli::AcceptLossCommand accept_loss_command;
   slipstream::cli::MirrorCommand mirror_command;
   slipstream::cli::DiffCommand diff_command;
   slipstream::cli::ProofCommands proof_commands;
@@ -84,6 +86,7 @@ int main(int argc, char** argv) {
   cluster_commands.Register(line);
   member_command.Register(line);
   failover_command.Register(line);
+  accept_loss_command.Register(line);
   mirror_command.Register(line);
   diff_command.Register(line);
   proof_commands.Register(line);

@@ -114,6 +114,7 @@ constexpr ConditionTraits kConditionTable[] = {
      .name = "lost_records",
      .text = "$0 lacks records whose keys it cannot name; `slipctl status` on that node says what "
              "to do",
+     .own_text = "$1",
      .urgency = Urgency::kTask,
      .allows = kUsualDuties.Without({kBackUp})},
     {.kind = Kind::kClockWrong,

@@ -59,6 +59,7 @@ const std::map<std::string, Access>& AccessOfMethods() {
       {"slipstream.v1.AdminService.ReportFolder", Access::kRead},
       {"slipstream.v1.AdminService.ListRollouts", Access::kRead},
       {"slipstream.v1.AdminService.FailOver", Access::kAdminister},
+      {"slipstream.v1.AdminService.AcceptLoss", Access::kAdminister},
       {"slipstream.v1.AdminService.ChangeMembers", Access::kAdminister},
       {"slipstream.v1.PeerService.ExchangeRoots", Access::kReplicate},
       {"slipstream.v1.PeerService.Reconcile", Access::kReplicate},

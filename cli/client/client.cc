@@ -562,6 +562,11 @@ absl::Time Client::Now() {
   return absl::Now() + *clock_offset_;
 }
 
+absl::Status Client::AcceptLoss(const v1::AcceptLossRequest& request) {
+  const CallOptions call{endpoint(), connection_->call_timeout()};
+  return Call(&v1::AdminService::Stub::AcceptLoss, connection_->admin(), request, call).status();
+}
+
 absl::Status Client::FailOver(const v1::FailOverRequest& request) {
   const CallOptions call{endpoint(), connection_->call_timeout()};
   return Call(&v1::AdminService::Stub::FailOver, connection_->admin(), request, call).status();

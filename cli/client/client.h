@@ -140,6 +140,7 @@ class Client {
   absl::StatusOr<v1::ListRolloutsResponse> ListRollouts(const std::string& prefix);
 
   absl::Status FailOver(const v1::FailOverRequest& request);
+  absl::Status AcceptLoss(const v1::AcceptLossRequest& request);
 
   // TooOldError for a node of a version before 0.6.0.
   absl::StatusOr<v1::StatusResponse> Status();

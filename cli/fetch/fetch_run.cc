@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
@@ -49,15 +50,22 @@ bool IsCutOff(Client& client) {
 }
 
 // Returns what the node says of all its keys, as the first page of any scan does. A node that
-// refuses a scan has its say when it is asked for the snapshot.
+// fails the scan has not said that it is complete.
 v1::Incomplete AskIncomplete(Client& client) {
   v1::ScanRequest request;
   request.set_page_size(1);
   request.set_keys_only(true);
+  request.set_allow_behind(true);
   absl::StatusOr<v1::ScanResponse> page = client.ScanPage(request);
   // The scan has found the damage itself.
   if (absl::IsDataLoss(page.status())) page = client.ScanPage(request);
-  return page.ok() ? page->incomplete() : v1::Incomplete();
+  if (page.ok()) return page->incomplete();
+  v1::Incomplete refusal;
+  refusal.set_cause(absl::IsDataLoss(page.status()) ? v1::Incomplete::CAUSE_DAMAGE
+                                                    : v1::Incomplete::CAUSE_CATCHING_UP);
+  refusal.set_keys_missing(true);
+  refusal.set_message(absl::Utf8SafeCHexEscape(page.status().message()));
+  return refusal;
 }
 
 class FetchRun {

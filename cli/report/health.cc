@@ -278,6 +278,10 @@ void AddDamage(const NodeAnswers& answers, std::vector<std::string>& tasks) {
                     " To give up what cannot even be named, stop the node, remove the file index "
                     "from its data directory, and start it once with --accept-data-loss.");
   }
+  if (keys.empty() && !alone) {
+    absl::StrAppend(&tasks.back(),
+                    " If no member has one, see \"Data is damaged\" in docs/troubleshooting.md.");
+  }
   if (keys.empty()) return;
   absl::StrAppend(&tasks.back(),
                   keys.size() < count ? " Among them: " : " Damaged: ", absl::StrJoin(keys, ", "),

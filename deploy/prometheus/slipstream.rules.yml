@@ -92,7 +92,9 @@ groups:
           runbook: docs/operating.md#slipstreamrepairfailing
 
       - alert: SlipstreamDataDamaged
-        expr: slipstream_damaged_keys > 0 or increase(slipstream_scrub_damage_total[1h]) > 0
+        expr: >-
+          slipstream_damaged_keys > 0 or slipstream_lost_records > 0
+          or increase(slipstream_scrub_damage_total[1h]) > 0
         for: 1m
         labels:
           severity: critical

@@ -28,6 +28,7 @@ std::vector<Condition> ConditionsOf(const EpochProgress& progress) {
   add_if(troubles.is_disk_nearly_full && progress.disk != DiskState::kFull,
          Condition::Kind::kDiskNearlyFull);
   add_if(troubles.has_damaged_keys, Condition::Kind::kDamagedKeys);
+  add_if(troubles.lacks_records, Condition::Kind::kLostRecords);
   add_if(troubles.has_wrong_clock, Condition::Kind::kClockWrong);
   add_if(troubles.has_future_versions, Condition::Kind::kFutureVersions);
   add_if(progress.is_stale, Condition::Kind::kStale);

@@ -23,6 +23,8 @@ struct Troubles {
   bool is_disk_nearly_full = false;
   bool has_future_versions = false;  // It takes no writes until its clock has reached them.
   bool has_wrong_clock = false;
+  bool lacks_records = false;     // It has lost records whose keys it cannot name,
+  bool has_unread_pages = false;  // and they may yet return.
   // When its certificate ends, in Unix milliseconds; 0 unless it is time to renew that.
   uint64_t certificate_ends_at_ms = 0;
 

@@ -90,6 +90,11 @@ void AddKeyMetrics(Replica& replica, const storage::EngineStats& stats, MetricsT
                 stats.tombstone_count);
   text.AddGauge("slipstream_damaged_keys", "Keys whose record is damaged and not healed yet.",
                 stats.damaged_key_count);
+  text.AddGauge("slipstream_lost_records",
+                "Records that are lost, and neither healed nor accepted.",
+                replica.store().loss().lost_record_count());
+  text.AddGauge("slipstream_unread_pages", "Pages of those that the disk fails to read.",
+                replica.store().loss().unread_page_count());
   const merkle::Tree::Progress tree = replica.tree().progress();
   text.AddGauge("slipstream_tree_buckets", "Buckets of the Merkle tree.", tree.bucket_count);
   text.AddGauge("slipstream_tree_dirty_buckets", "Buckets that are still to be hashed.",

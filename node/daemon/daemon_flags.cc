@@ -321,8 +321,8 @@ void AddFlags(CLI::App& app, FlagTexts& texts) {
   app.add_flag("--insecure-allow-remote", texts.insecure_allow_remote,
                "Allow non-loopback addresses without --tls-dir: no encryption or authentication.");
   app.add_flag("--accept-data-loss", texts.accept_data_loss,
-               "Start despite a corrupt log, dropping what is unreadable. Set it for one start\n"
-               "only, or it also accepts the next loss.");
+               "Give up what is unreadable of the log, without waiting for a copy. Set it for\n"
+               "one start only, or it also accepts the next loss.");
 }
 
 // The flags, with texts of their own that they write to.

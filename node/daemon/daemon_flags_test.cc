@@ -237,7 +237,7 @@ TEST(DaemonFlagsTest, ValuesGetAQuarterOfTheMemory) {
 
 TEST(DaemonFlagsTest, PeersOrTheOperatorDecideAboutDamage) {
   ASSERT_OK_AND_ASSIGN(DaemonOptions options, Parse({"--peers=127.0.0.1:1"}));
-  EXPECT_EQ(options.server.replica.storage.on_damage, storage::OnDamage::kServeRest);
+  EXPECT_EQ(options.server.replica.storage.on_damage, storage::OnDamage::kKeepRest);
   ASSERT_OK_AND_ASSIGN(options, Parse({"--accept-data-loss"}));
   EXPECT_EQ(options.server.replica.storage.on_damage, storage::OnDamage::kServeRest);
   // A list of itself alone is no help.
@@ -306,7 +306,7 @@ TEST(DaemonFlagsTest, ReadsHowANodeJoins) {
   EXPECT_THAT(options.server.replica.join, testing::ElementsAre("a:1", "b:2"));
   EXPECT_TRUE(options.server.replica.is_non_voter);
   EXPECT_EQ(options.server.replica.non_voter_absence_max, absl::Hours(48));
-  EXPECT_EQ(options.server.replica.storage.on_damage, storage::OnDamage::kServeRest);
+  EXPECT_EQ(options.server.replica.storage.on_damage, storage::OnDamage::kKeepRest);
   EXPECT_EQ(Parse({})->server.replica.non_voter_absence_max, absl::InfiniteDuration());
   ExpectRefused("--join=a:0", "port 0");
   ExpectRefused("--non-voter-absence-max=999ms", "--non-voter-absence-max");

@@ -348,11 +348,10 @@ absl::Status SetServer(const FlagTexts& texts, ServerOptions& server) {
   SLIP_ASSIGN_OR_RETURN(
       server.replica.expired_grace,
       DurationOf("--expired-grace", texts.expired_grace, {kExpiredGraceMin, kExpiredGraceMax}));
-  // Peers heal what cannot be read; a node alone must be told that losing it is accepted.
-  server.replica.storage.on_damage =
-      texts.accept_data_loss || !server.replica.peers.empty() || !server.replica.join.empty()
-          ? storage::OnDamage::kServeRest
-          : storage::OnDamage::kRefuse;
+  // Peers may heal what cannot be read; a node alone must be told that losing it is accepted.
+  if (!server.replica.peers.empty() || !server.replica.join.empty())
+    server.replica.storage.on_damage = storage::OnDamage::kKeepRest;
+  if (texts.accept_data_loss) server.replica.storage.on_damage = storage::OnDamage::kServeRest;
   return absl::OkStatus();
 }
 
@@ -393,7 +392,7 @@ absl::Status SetEdge(const FlagTexts& texts, ServerOptions& server) {
   if (edge.prefixes.empty()) return Invalid("--hub", "needs --download or --upload");
   if (!replica.storage.key_index) return Invalid("--key-index", "must be on for a node with --hub");
   // The hub heals what cannot be read, as peers do.
-  server.replica.storage.on_damage = storage::OnDamage::kServeRest;
+  if (!texts.accept_data_loss) server.replica.storage.on_damage = storage::OnDamage::kKeepRest;
   for (const std::string& node : edge.hub) {
     const auto has = [&node](const auto& list) {
       return std::count(list.begin(), list.end(), node) > 0;

@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
@@ -85,6 +86,18 @@ absl::string_view HintFor(const absl::Status& status) {
     return "; name --peers that have the data, or accept the loss with --accept-data-loss";
   }
   return "";
+}
+
+// An edge without peers has all that is left of its lost records once its mirrors follow the hub.
+void EndLossByHub(ReplicaStore& store, absl::Span<const MirrorReport> reports, Log& log) {
+  if (!store.lacks_records() || store.members().saved()->epoch.seats.size() > 1) return;
+  const auto is_compared = [](const MirrorReport& report) {
+    return report.phase == MirrorPhase::kFollowing && report.problem.ok() &&
+           report.gap_cause != GapCause::kLostRecords;
+  };
+  if (reports.empty() || !std::ranges::all_of(reports, is_compared)) return;
+  if (const absl::Status ended = store.loss().End(); !ended.ok())
+    log.Write(LogLevel::kWarning, "damage", "the loss stays open", {{"error", ended.ToString()}});
 }
 
 // Says why the daemon does not start: in one line, or one for each fault of its configuration.
@@ -269,7 +282,9 @@ DaemonEvent ServeUntilTold(Server& server, ParsedFlags flags, const ReadFlags& r
     LogNews(server, report, log);
     LogEvents(redis.Look(server.serving(), SteadyNow()), log);
     if (const Edge* const edge = server.serving().edge) {
-      LogEvents(mirrors.Look(edge->Reports(), SteadyNow()), log);
+      const std::vector<MirrorReport> reports = edge->Reports();
+      EndLossByHub(server.replica().store(), reports, log);
+      LogEvents(mirrors.Look(reports, SteadyNow()), log);
       LogEvents(mirrors.LookAtCertificate(*edge, WallNow()), log);
     }
     if (server.replica().store().must_reopen()) return DaemonEvent::kReopen;
@@ -308,6 +323,9 @@ absl::Status CloseForReopening(Server& server, DaemonEvents& events, Log& log) {
     log.Write(LogLevel::kWarning, "starting_over",
               "sets its data aside, and goes on as a new node that the members fill",
               {{"data", server.replica().store().discarder().folder()}});
+  } else if (server.replica().store().loss().has_returned()) {
+    log.Write(LogLevel::kInfo, "reopening",
+              "opens its data again, as its disk reads more of it now");
   } else {
     log.Write(LogLevel::kInfo, "reopening",
               "opens its data again, to merge it into that of the cluster");
@@ -367,9 +385,11 @@ absl::StatusOr<std::unique_ptr<Server>> StartServer(storage::FileSystem* fs,
   };
   // Members heal what cannot be read, also those that --peers does not name.
   ServerOptions told = options;
-  if (ReadMembersFile(fs, options.data_directory).value_or(MembersFile()).epoch.seats.size() > 1) {
-    told.replica.storage.on_damage = storage::OnDamage::kServeRest;
-  }
+  // A file that cannot be read names none, so the start refuses damage.
+  const MembersFile file = ReadMembersFile(fs, options.data_directory).value_or(MembersFile());
+  storage::OnDamage& on_damage = told.replica.storage.on_damage;
+  if (file.epoch.seats.size() > 1 && on_damage == storage::OnDamage::kRefuse)
+    on_damage = storage::OnDamage::kKeepRest;
   return Server::Start(fs, told, absl::Uniform<uint64_t>(absl::BitGen()), on_failure);
 }
 

@@ -112,6 +112,7 @@ bool EdgeRecords::Update(const v1::EdgeStatus& edge) {
 // again, the two are twins.
 std::string EdgeRecords::ChooseKey(const v1::EdgeStatus& edge, bool was_here) const {
   Replica& replica = *service_.replica;
+  // A record that cannot be read is replaced by this check-in.
   const auto read = [&replica](const std::string& key) {
     return replica.Get(key, WallNow()).value_or(storage::ReadResult());
   };

@@ -82,6 +82,7 @@ absl::StatusOr<std::string> HostReports::ChooseKey(const std::string& caller,
       HostKeyOf({caller, options_.is_of_one_machine ? "" : report.host(), report.directory()});
   if (report.is_first()) return main;
   const std::string clone = absl::StrCat(main, "/", absl::Hex(report.run(), absl::kZeroPad16));
+  // A record that cannot be read is replaced by this report.
   const auto read = [this](const std::string& key) {
     return service_.replica->Get(key, WallNow()).value_or(storage::ReadResult());
   };

@@ -279,7 +279,7 @@ absl::StatusOr<merkle::ReconcileResponse> AnswerReconcile(ReplicaStore& store,
 
 absl::StatusOr<ReadVersionsResponse> AnswerReadVersions(ReplicaStore& store,
                                                         const ReadVersionsRequest& request,
-                                                        IfDamaged if_damaged) {
+                                                        absl::Time now, IfDamaged if_damaged) {
   SLIP_RETURN_IF_ERROR(CheckKeyCount(request.key_ids.size()));
   ReadVersionsResponse response{.actor = store.engine().actor(), .votes = store.ledger().votes()};
   for (const base::KeyId& key_id : request.key_ids) {
@@ -293,6 +293,11 @@ absl::StatusOr<ReadVersionsResponse> AnswerReadVersions(ReplicaStore& store,
     };
     store.VisitEntries({.first = key_id, .last = key_id}, 1, take);
     if (found.version.hlc != 0) continue;
+    found.version = store.quarantine().ExpiredVersion(key_id, now);
+    if (found.version.hlc != 0) {
+      found.expires_at_ms = static_cast<uint64_t>(absl::ToUnixMillis(now));
+      continue;
+    }
     // Only this tells an absent key from one in quarantine.
     absl::StatusOr<storage::Record> record = store.engine().GetRecord(key_id, nullptr);
     if (const absl::Status hidden = store.quarantine().Check(key_id); !hidden.ok()) record = hidden;

@@ -60,11 +60,12 @@ absl::StatusOr<merkle::ReconcileResponse> AnswerReconcile(ReplicaStore& store,
                                                           const merkle::ReconcileRequest& request,
                                                           const PeerAnswerLimits& limits);
 
-// Returns DATA_LOSS if one of the keys is in quarantine, as it must not be reported absent. A node
+// Returns DATA_LOSS if one of the keys is in quarantine, and has not expired by `now`. A node
 // that merges is told the latest version instead, so that it leaves that key alone.
 enum class IfDamaged { kFails, kBeatsAll };
 absl::StatusOr<ReadVersionsResponse> AnswerReadVersions(ReplicaStore& store,
                                                         const ReadVersionsRequest& request,
+                                                        absl::Time now,
                                                         IfDamaged if_damaged = IfDamaged::kFails);
 
 }  // namespace slipstream::node

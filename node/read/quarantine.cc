@@ -119,6 +119,7 @@ absl::StatusOr<std::shared_ptr<const Quarantine::List>> Quarantine::Current() {
   list.stamp = is_whole ? stamp_ : 0;
   absl::MutexLock last_lock(&mutex_);
   listed_arrival_count_ = arrival_count;
+  listed_count_ = list.keys.size();
   return last_ = std::make_shared<const List>(std::move(list));
 }
 
@@ -141,6 +142,23 @@ absl::Status Quarantine::Check(absl::string_view key, const base::Version& held)
 absl::Status Quarantine::Check(const base::KeyId& key_id) const {
   return inherited_count() != 0 && Hides(key_id, HeldVersion(key_id)) ? InheritedError()
                                                                       : absl::OkStatus();
+}
+
+absl::Status Quarantine::CheckCondition(const base::KeyId& key_id, absl::Time now) const {
+  const bool is_absent =
+      ExpiredVersion(key_id, now) != base::Version() && HeldVersion(key_id) == base::Version();
+  return is_absent ? absl::OkStatus() : Check(key_id);
+}
+
+base::Version Quarantine::ExpiredVersion(const base::KeyId& key_id, absl::Time now) const {
+  if (listed_count_ == 0) return {};
+  const std::shared_ptr<const List> list = last();
+  const auto found =
+      std::ranges::lower_bound(list->keys, key_id, {}, &storage::QuarantinedKey::key_id);
+  const bool has_expired = found != list->keys.end() && found->key_id == key_id &&
+                           found->ends_at_ms != 1 && storage::IsExpired(found->ends_at_ms, now);
+  return has_expired && InheritedVersion(key_id) <= found->version ? found->version
+                                                                   : base::Version();
 }
 
 Quarantine::Inherited Quarantine::inherited() const {

@@ -19,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
+#include "absl/time/time.h"
 #include "base/key_id.h"
 #include "base/version.h"
 #include "node/files/quarantine_file.h"
@@ -71,6 +72,10 @@ class Quarantine {
   // Whether `key_id` is in quarantine now.
   bool Has(const base::KeyId& key_id) const { return IsDamaged(key_id) || !Check(key_id).ok(); }
 
+  // Returns the version of `key_id` if last() has it, and it has expired by `now`; else zero. Such
+  // a key is known to be absent, though its record is missing.
+  base::Version ExpiredVersion(const base::KeyId& key_id, absl::Time now) const;
+
   size_t inherited_count() const { return inherited_count_.load(); }
   // Whether a newer version of `key_id` than `held` is inherited.
   bool Hides(const base::KeyId& key_id, const base::Version& held) const {
@@ -79,6 +84,8 @@ class Quarantine {
   // DATA_LOSS (RECORD_DAMAGED) if it is. The second asks the engine what it holds.
   absl::Status Check(absl::string_view key, const base::Version& held) const;
   absl::Status Check(const base::KeyId& key_id) const;
+  // The same, unless the key has expired by `now`, and the engine takes it for absent too.
+  absl::Status CheckCondition(const base::KeyId& key_id, absl::Time now) const;
 
  private:
   using Inherited = std::map<base::KeyId, storage::QuarantinedKey>;
@@ -99,6 +106,7 @@ class Quarantine {
   std::atomic<size_t> inherited_count_ = 0;
   std::atomic<uint64_t> arrival_count_ = 1;
   std::atomic<uint64_t> listed_arrival_count_ = 0;  // As of `last_`.
+  std::atomic<size_t> listed_count_ = 0;            // Its keys.
 
   absl::Mutex change_mutex_;                                   // Held while the disk works.
   QuarantinedKeys damaged_ ABSL_GUARDED_BY(change_mutex_);     // Of the engine,

@@ -197,7 +197,11 @@ absl::Status ReadView::FindGap(absl::string_view key) const {
 absl::StatusOr<ReadResult> ReadView::Judge(absl::string_view key, const absl::Status& gap,
                                            absl::StatusOr<ReadResult> read) const {
   if (!read.ok()) return read;
-  SLIP_RETURN_IF_ERROR(parts_.quarantine->Check(key, read->version));
+  if (const absl::Status hidden = parts_.quarantine->Check(key, read->version); !hidden.ok()) {
+    read =
+        ReadResult{.version = parts_.quarantine->ExpiredVersion(base::KeyIdOf(key), clock_.time())};
+    if (read->version == base::Version()) return hidden;
+  }
   SLIP_RETURN_IF_ERROR(parts_.clock->Check(*read, clock_));
   if (!gap.ok()) {
     // What this life has written is newer than all that the node may lack.

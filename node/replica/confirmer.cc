@@ -40,7 +40,8 @@ std::vector<base::KeyId> KeysOf(const std::vector<gossip::KeyPoll*>& polls) {
 absl::StatusOr<std::vector<base::Version>> VersionsToTell(ReplicaStore& store,
                                                           const ConfirmRequest& request) {
   std::vector<base::Version> versions;
-  const absl::StatusOr<ReadVersionsResponse> read = AnswerReadVersions(store, {request.key_ids});
+  const absl::StatusOr<ReadVersionsResponse> read =
+      AnswerReadVersions(store, {request.key_ids}, absl::InfinitePast());
   // The leader then reads each key by itself, so one in quarantine fails no call of another.
   if (absl::IsDataLoss(read.status())) return versions;
   SLIP_RETURN_IF_ERROR(read.status());

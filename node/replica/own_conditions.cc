@@ -66,6 +66,8 @@ std::vector<gossip::Condition> OwnConditions(ReplicaStore& store, const ClusterV
     conditions.push_back({ConditionKind::kDiskNearlyFull});
   if (!store.engine().status().ok()) conditions.push_back({ConditionKind::kEngineFailed});
   if (store.is_damaged()) conditions.push_back({ConditionKind::kDamagedKeys});
+  if (store.lacks_records())
+    conditions.push_back({ConditionKind::kLostRecords, store.loss().InWords()});
   if (store.floors().is_stale()) conditions.push_back({ConditionKind::kStale});
   // A node that has yet to be added has no such condition, as a rollout that would add it waits
   // for its readiness.

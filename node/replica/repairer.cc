@@ -189,15 +189,17 @@ void Repairer::BeginFullRepair(absl::Time now) {
   // A directory that nobody has added may be here by mistake: only a new one is changed.
   const bool is_new = state_.store.is_new() && !is_merging;
   if (!is_new && state_.epoch.SeatOf(state_.store.engine().node_id()) == nullptr) return;
-  bool has_source = false;
+  std::vector<gossip::NodeId> whole;
+  std::vector<gossip::NodeId> pooled;
   for (const auto& [node_id, peer] : state_.peer_marks.present()) {
     if (!state_.peer_marks.IsInEpoch(peer)) continue;
     const gossip::EpochProgress& theirs = peer.heartbeat.progress;
     if (theirs.is_stale || theirs.floor.hlc != floor) continue;
-    has_source = true;
-    state_.plan.Require(node_id);
+    (theirs.is_pooled ? pooled : whole).push_back(node_id);
   }
-  if (!has_source) return BeginPooling(now);
+  if (whole.empty() && pooled.empty()) return BeginPooling(now);
+  // Damage may have uncovered deleted values, which only a whole member makes this node discard.
+  for (const gossip::NodeId node_id : whole.empty() ? pooled : whole) state_.plan.Require(node_id);
   const absl::optional<gossip::NodeId> source = state_.plan.NextRequired(now);
   if (!source.has_value()) return;
   pool_.Reset();
@@ -212,6 +214,8 @@ void Repairer::BeginFullRepair(absl::Time now) {
 
 void Repairer::BeginPooling(absl::Time now) {
   if (!state_.peer_marks.is_voter() || state_.own.is_recovering) return;
+  // As the others wait for this node: Pool::FromStaleVoters.
+  if (state_.store.loss().unread_page_count() != 0 && state_.epoch.seats.size() > 1) return;
   const base::Hlc floor = state_.own.floor.hlc;
   const absl::optional<std::vector<gossip::NodeId>> missing = pool_.FromStaleVoters(floor);
   if (!missing.has_value()) return;
@@ -226,14 +230,16 @@ void Repairer::BeginPooling(absl::Time now) {
 }
 
 bool Repairer::BeginUniting(absl::Time now) {
-  const absl::optional<std::vector<gossip::NodeId>> missing =
-      pool_.FromAllMembers(state_.own.floor.hlc);
+  using Own = gossip::Pool::Own;
+  const absl::optional<std::vector<gossip::NodeId>> missing = pool_.FromAllMembers(
+      state_.own.floor.hlc, state_.store.lacks_records() ? Own::kLacksRecords : Own::kHasRecords);
   if (!missing.has_value()) return false;
   if (missing->empty()) {
     const storage::ExcusedWait for_members;
-    // What the pass has fetched must be on disk before others discard on this node's word.
+    // What the pass has fetched must be on disk before others discard on this node's word. After
+    // an error the next review comes here again.
     if (state_.store.engine().Flush(storage::Engine::FlushMode::kSync).ok() &&
-        seating_.SetPooled(false))
+        state_.store.loss().End().ok() && seating_.SetPooled(false))
       pool_.Reset();
     return false;
   }
@@ -244,12 +250,16 @@ bool Repairer::BeginUniting(absl::Time now) {
 }
 
 void Repairer::Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time now) {
+  const gossip::PeerMarks::Peer& peer = *state_.peer_marks.Find(source);
+  // A new node that is filled from one that lacks records must not pass for a whole copy.
+  const bool is_filled_in_part =
+      peer.heartbeat.progress.troubles.lacks_records && !state_.own.was_member;
+  if (is_filled_in_part && !state_.own.is_pooled && !seating_.SetPooled(true)) return;
   catch_up_.emplace(&state_, source, purpose, now,
                     RepairRun::Inheritance{.sampled = std::exchange(peers_[source].sampled, {})});
   catch_up_round_ = state_.round.number();
   state_.debt.OnCatchUpBegun(source);
   lost_at_begin_ = state_.store.clock_trust().lost();
-  const gossip::PeerMarks::Peer& peer = *state_.peer_marks.Find(source);
   source_ = gossip::Believed(state_.peer_marks, peer);
   source_actor_ = peer.heartbeat.actor;
 }

@@ -61,11 +61,11 @@ absl::Status ValidateOptions(const ReplicaOptions& options) {
 }
 
 absl::Status CheckReadable(absl::Span<const storage::Precondition> preconditions,
-                           const Quarantine& quarantine) {
+                           const Quarantine& quarantine, absl::Time now) {
   if (quarantine.inherited_count() == 0) return absl::OkStatus();
   if (storage::Nonblocking::IsOn() && !preconditions.empty()) return storage::WouldBlockError();
   for (const storage::Precondition& each : preconditions)
-    SLIP_RETURN_IF_ERROR(quarantine.Check(base::KeyIdOf(each.key)));
+    SLIP_RETURN_IF_ERROR(quarantine.CheckCondition(base::KeyIdOf(each.key), now));
   return absl::OkStatus();
 }
 
@@ -144,7 +144,7 @@ absl::StatusOr<storage::WriteResult> Replica::Transact(
   // A condition may be about a key that expires.
   if (!mutations.empty() || (!preconditions.empty() && store_->clock_trust().is_disputed()))
     SLIP_RETURN_IF_ERROR(CheckClock(now));
-  SLIP_RETURN_IF_ERROR(CheckReadable(preconditions, store_->quarantine()));
+  SLIP_RETURN_IF_ERROR(CheckReadable(preconditions, store_->quarantine(), now));
   const auto write = [&] {
     return WriteInOrder(mutations, storage::Atomicity::kAll,
                         [&] { return engine().Transact(preconditions, mutations, now, within); });
@@ -162,7 +162,7 @@ absl::StatusOr<storage::WriteResult> Replica::CommitStream(
     absl::Time now, storage::Lsn* lsn) {
   *lsn = 0;
   SLIP_RETURN_IF_ERROR(CheckClock(now));
-  SLIP_RETURN_IF_ERROR(CheckReadable(preconditions, store_->quarantine()));
+  SLIP_RETURN_IF_ERROR(CheckReadable(preconditions, store_->quarantine(), now));
   absl::StatusOr<storage::WriteResult> result = WriteInOrder({}, storage::Atomicity::kAll, [&] {
     absl::StatusOr<storage::WriteResult> committed =
         engine().CommitStream(preconditions, stream, now);

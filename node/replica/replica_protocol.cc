@@ -294,6 +294,8 @@ void ReplicaProtocol::Publish(absl::Time now) {
 gossip::Troubles ReplicaProtocol::OwnTroubles(absl::Time wall) const {
   gossip::Troubles troubles = state_.store.disk().troubles();
   troubles.has_damaged_keys = state_.store.is_damaged();
+  troubles.lacks_records = state_.store.lacks_records();
+  troubles.has_unread_pages = state_.store.loss().unread_page_count() != 0;
   troubles.has_wrong_clock = state_.clock.trust() == gossip::ClockStanding::Trust::kWrong;
   // A clock that is behind is told as such.
   const absl::Time right = std::max(wall, wall - state_.clock.error());
@@ -492,9 +494,9 @@ absl::StatusOr<PeerResponse> ReplicaProtocol::AnswerInScope(PeerRequest request,
   }
   if (const auto* read = std::get_if<ReadVersionsRequest>(&request)) {
     const bool is_merger = caller.scope.has_value() && caller.scope->floor.has_value();
-    SLIP_ASSIGN_OR_RETURN(
-        ReadVersionsResponse versions,
-        AnswerReadVersions(store, *read, is_merger ? IfDamaged::kBeatsAll : IfDamaged::kFails));
+    SLIP_ASSIGN_OR_RETURN(ReadVersionsResponse versions,
+                          AnswerReadVersions(store, *read, wall,
+                                             is_merger ? IfDamaged::kBeatsAll : IfDamaged::kFails));
     if (view->epoch.number != 0) versions.votes = versions.votes && view->heartbeat.votes;
     return versions;
   }

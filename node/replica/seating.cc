@@ -412,14 +412,14 @@ void Seating::Describe() {
   own.tag = epoch.tag;
   own.is_alone = epoch.number != 0 && file->is_pristine;
   own.wants_no_vote = state_.options.is_non_voter;
-  own.is_pooled = file->is_pooled;
+  own.is_pooled = file->is_pooled || store.lacks_records();
   own.has_set_aside = store.discarder().has_unconfirmed() || store.discarder().has_folder();
   own.floor = store.floors().floor();
   own.offer = role == gossip::MemberRole::kNonVoter ? store.floors().prompt_offer()
                                                     : store.floors().offer();
-  // A rising floor would cut the passes of the pool short.
+  // A rising floor would cut the passes of the pool short, and pass records that may return.
   if (own.is_pooled) own.offer = {};
-  has_pooled_ = has_pooled_ || own.is_pooled;
+  has_pooled_ = has_pooled_ || file->is_pooled;
 
   gossip::PhaseFacts facts = GatherFacts(*file);
   facts.disk = store.disk().state();

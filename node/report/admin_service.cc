@@ -164,6 +164,15 @@ class AdminService final : public v1::AdminService::CallbackService {
     });
   }
 
+  grpc::ServerUnaryReactor* AcceptLoss(grpc::CallbackServerContext* context,
+                                       const v1::AcceptLossRequest* request,
+                                       v1::AcceptLossResponse*) override {
+    return StartSlowCall(serving_, context, Method::kAcceptLoss, 0, [=, this](UnaryCall* call) {
+      call->LogAction();
+      call->FinishWith(serving_.replica->store().loss().Accept(request->loss_id()));
+    });
+  }
+
   grpc::ServerUnaryReactor* ReportFolder(grpc::CallbackServerContext* context,
                                          const v1::ReportFolderRequest* request,
                                          v1::ReportFolderResponse*) override {

@@ -77,7 +77,7 @@ uint64_t MeanRecordBytes(ReplicaStore& store) {
   uint64_t count = 0;
   uint64_t bytes = 0;
   for (const auto& record : store.engine().GetRecords(key_ids, kAnswerBytesMax)) {
-    if (!record.ok()) continue;
+    if (!record.ok()) continue;  // It is a sample.
     ++count;
     bytes += PayloadBytes(*record);
   }

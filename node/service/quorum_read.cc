@@ -81,7 +81,7 @@ void QuorumRead::Call(Peer& peer, Request request, absl::Time now) {
   });
 }
 
-absl::Status QuorumRead::Take(ReadVersionsResponse told, absl::Time, Peer& peer) {
+absl::Status QuorumRead::Take(ReadVersionsResponse told, absl::Time now, Peer& peer) {
   if (told.actor != peer.actor || !told.votes) return absl::UnavailableError(kNoVote);
   if (told.floor > store_.ledger().stable()) return ScopeChanged("this node may be stale");
   peer.floor = told.floor;
@@ -90,7 +90,7 @@ absl::Status QuorumRead::Take(ReadVersionsResponse told, absl::Time, Peer& peer)
         absl::StrCat(told.versions.size(), " versions of ", key_ids_.size(), " keys"));
   }
   peer.versions = std::move(told.versions);
-  results_.has_value() ? PlanWriteBack(peer) : PlanFetch(peer);
+  results_.has_value() ? PlanWriteBack(peer) : PlanFetch(peer, now);
   return absl::OkStatus();
 }
 
@@ -151,12 +151,14 @@ size_t QuorumRead::CountDone(Phase phase) const {
   });
 }
 
-void QuorumRead::PlanFetch(Peer& peer) const {
+void QuorumRead::PlanFetch(Peer& peer, absl::Time now) const {
   peer.phase = Phase::kFetch;
   for (size_t index = 0; index < key_ids_.size(); ++index) {
     const base::Version& theirs = peer.versions[index].version;
     // Up to its floor this node has all, and may have forgotten it.
-    if (theirs.hlc > store_.ledger().floor() && store_.VersionOf(key_ids_[index]) < theirs)
+    const base::Version own = std::max(store_.VersionOf(key_ids_[index]),
+                                       store_.quarantine().ExpiredVersion(key_ids_[index], now));
+    if (theirs.hlc > store_.ledger().floor() && own < theirs)
       peer.to_move.push_back({key_ids_[index], theirs});
   }
 }

@@ -85,7 +85,7 @@ class QuorumRead {
   void Advance(absl::Time now);
   // Returns how many peers have got through `phase`.
   size_t CountDone(Phase phase) const;
-  void PlanFetch(Peer& peer) const;
+  void PlanFetch(Peer& peer, absl::Time now) const;
   absl::Status ReadOwn(absl::Time now);
   void PlanWriteBack(Peer& peer) const;
   // Calls `peer` if it has records to move, and no call under way.

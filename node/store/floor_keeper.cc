@@ -165,6 +165,10 @@ void FloorKeeper::BeginSurvey(absl::Duration steady) {
     if (floor_.hlc < wanted_hlc_ && wanted_hlc_ <= survey.floor.hlc) survey.is_needed = true;
   }
   if (parts_.ledger->mark_count() > kMarksMax) survey.is_needed = true;
+  // The survey does not see them, and only the floor ends their quarantine.
+  const auto quarantined = parts_.quarantine->last();
+  for (const storage::QuarantinedKey& each : quarantined->keys)
+    survey.is_needed = survey.is_needed || survey.floor.Forgets(each.version.hlc, each.ends_at_ms);
   survey.is_of_stale = is_stale();
   if (!parts_.engine->stats().may_have_mortals) survey.next.reset();
   survey_ = std::move(survey);

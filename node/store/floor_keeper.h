@@ -29,6 +29,7 @@
 #include "gossip/marks/token.h"
 #include "node/clock/clock_trust.h"
 #include "node/clock/expiry_horizon.h"
+#include "node/read/quarantine.h"
 #include "node/store/discarder.h"
 #include "node/store/feed.h"
 #include "node/store/ledger_keeper.h"
@@ -48,6 +49,7 @@ class FloorKeeper {
     const LedgerKeeper* marks = nullptr;
     Discarder* discarder = nullptr;
     const ClockTrust* clock = nullptr;
+    const Quarantine* quarantine = nullptr;
   };
   // After the members were loaded. `grace` is longer than 0.
   FloorKeeper(const Parts& parts, absl::Duration grace);

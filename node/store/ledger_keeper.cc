@@ -36,7 +36,10 @@ absl::Status LedgerKeeper::Load(base::ActorId last_actor) {
   if (file.ok()) {
     set_others(file->others);
     line_ = file->line;  // It stays true whatever the log has lost.
-    if (file->lsn > opened_lsn_ || HasLostDurable(parts_.engine->recovery_report())) {
+    const storage::RecoveryReport& report = parts_.engine->recovery_report();
+    // Marks from the time of a loss know nothing of the records that have returned, here or at
+    // peers.
+    if (file->lsn > opened_lsn_ || HasLostDurable(report) || report.has_regained) {
       parts_.ledger->set_doubt(gossip::Doubt::kLostRecords);
     } else if (file->actor == last_actor) {  // Else a life in between may have lost something.
       TakeOver(*file);

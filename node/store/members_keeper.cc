@@ -54,9 +54,11 @@ absl::Status MembersKeeper::Load(base::ActorId last_actor, const LedgerKeeper& m
   }
   // The first start may have crashed before it wrote this file.
   if (report.created || (!read.ok() && engine_.appended_lsn() == 0)) file.is_blank = true;
-  if (HasLostDurable(report) || report.floor_damaged) file.stable = 0;
+  // While a loss is open the stable mark does not count, but the records may yet return.
+  const bool is_open = report.open_loss_id != 0;
+  if ((HasLostDurable(report) && !is_open) || report.floor_damaged) file.stable = 0;
   if (file.stable != 0) file.actor = engine_.actor();
-  ledger.set_stable(file.stable);
+  ledger.set_stable(is_open ? 0 : file.stable);
 
   // A node starts on a full disk too. Then the next start takes it for one that has lost records.
   Change([&file](MembersFile& saved) { saved = file; }).IgnoreError();

@@ -60,8 +60,9 @@ absl::StatusOr<storage::WriteResult> FillOver(storage::Engine& engine,
   return engine.Fill(records, now);
 }
 
-// Whether `store` lacks `record`, and neither its horizon nor a quarantine explains that.
+// Whether `store` lacks `record`, and no loss, horizon or quarantine explains that.
 bool LacksWithoutCause(ReplicaStore& store, const storage::Record& record) {
+  if (store.lacks_records()) return false;
   if (store.engine().floor().Forgets(record.version.hlc, record.expires_at_ms)) return false;
   const base::KeyId key_id = base::KeyIdOf(record.key);
   if (store.VersionOf(key_id) >= record.version || !store.quarantine().Check(record.key, {}).ok())
@@ -91,9 +92,10 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
                                                                  base::Random* rng) {
   storage::Options engine_options = options.storage;
   SLIP_RETURN_IF_ERROR(PrepareReopening(fs, directory, engine_options));
-  // Before the engine writes it anew. What is wrong with it, the engine says.
-  const uint64_t last_actor =
-      storage::ReadIdentity(fs, directory).value_or(storage::Identity{}).actor;
+  // Before the engine writes it anew. If it is missing, foreign or damaged, the engine says so.
+  const absl::StatusOr<storage::Identity> identity = storage::ReadIdentity(fs, directory);
+  if (absl::IsUnavailable(identity.status())) return identity.status();
+  const uint64_t last_actor = identity.value_or(storage::Identity{}).actor;
   std::unique_ptr<ReplicaStore> store(
       new ReplicaStore(options.storage.sync, options.waiting_bytes_max, rng));
   store->quarantine_ = std::make_unique<Quarantine>(fs, directory, store.get());
@@ -112,6 +114,11 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
       std::make_unique<MembersKeeper>(fs, directory, store->engine_.get(), &store->disk_);
   SLIP_RETURN_IF_ERROR(
       store->members_->Load(base::ActorId{last_actor}, *store->keeper_, store->ledger_));
+  store->loss_ = std::make_unique<LossKeeper>(LossKeeper::Parts{.fs = fs,
+                                                                .directory = std::string(directory),
+                                                                .engine = store->engine_.get(),
+                                                                .members = store->members_.get(),
+                                                                .ledger = &store->ledger_});
   store->discarder_ = std::make_unique<Discarder>(fs, directory);
   store->floors_ =
       std::make_unique<FloorKeeper>(FloorKeeper::Parts{.engine = store->engine_.get(),
@@ -119,12 +126,17 @@ absl::StatusOr<std::unique_ptr<ReplicaStore>> ReplicaStore::Open(storage::FileSy
                                                        .members = store->members_.get(),
                                                        .marks = store->keeper_.get(),
                                                        .discarder = store->discarder_.get(),
-                                                       .clock = &store->clock_trust_},
+                                                       .clock = &store->clock_trust_,
+                                                       .quarantine = store->quarantine_.get()},
                                     options.expired_grace);
   store->restore_watch_ = std::make_unique<RestoreWatch>(fs, directory, store->engine_.get());
   SLIP_RETURN_IF_ERROR(store->restore_watch_->Load());
   store->EnterEpoch(store->members_->file().epoch);
   return store;
+}
+
+bool ReplicaStore::must_reopen() const {
+  return loss_->has_returned() || members_->saved()->reopening != Reopening::kNone;
 }
 
 absl::Status ReplicaStore::LoadQuarantine(storage::FileSystem* fs, absl::string_view directory) {
@@ -323,12 +335,14 @@ absl::StatusOr<bool> ReplicaStore::KeepMarks(absl::Duration steady, absl::Time w
   }
   if (is_damaged_ || clock_trust_.lost().count != 0) clock_trust_.Count(engine_->stats());
   SLIP_ASSIGN_OR_RETURN(const bool has_more_to_recheck, Recheck(steady, wall));
+  const bool has_more_to_reread = loss_->Step(steady);
   bulk_source_.Step(steady);
   restore_watch_->Step(wall);
   discarder_->Refresh();
   SLIP_ASSIGN_OR_RETURN(const bool has_more_for_floor, floors_->Step(steady, wall));
   SLIP_ASSIGN_OR_RETURN(const bool has_more_for_marks, keeper_->Step(steady));
-  return has_more_for_clock || has_more_to_recheck || has_more_for_floor || has_more_for_marks;
+  return has_more_for_clock || has_more_to_recheck || has_more_to_reread || has_more_for_floor ||
+         has_more_for_marks;
 }
 
 absl::StatusOr<bool> ReplicaStore::Recheck(absl::Duration steady, absl::Time wall) {
@@ -439,6 +453,7 @@ void ReplicaStore::VisitEntries(const base::KeyRange& range, size_t expected_cou
     ++count;
     return quarantine_->Hides(entry.key_id, entry.version) || visit(entry);
   };
+  // An error has stopped the engine, so ExposedLsn holds back what was seen in part.
   engine_->VisitEntries(range, visit_counted, expected_count).IgnoreError();
   visited_count_.fetch_add(count, std::memory_order_relaxed);
 }

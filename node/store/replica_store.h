@@ -46,6 +46,7 @@
 #include "node/store/feed.h"
 #include "node/store/floor_keeper.h"
 #include "node/store/ledger_keeper.h"
+#include "node/store/loss_keeper.h"
 #include "node/store/members_keeper.h"
 #include "node/store/restore_watch.h"
 #include "node/store/root_keeper.h"
@@ -95,6 +96,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   MembersKeeper& members() { return *members_; }
   FloorKeeper& floors() { return *floors_; }
   const Discarder& discarder() const { return *discarder_; }
+  LossKeeper& loss() { return *loss_; }
   Quarantine& quarantine() { return *quarantine_; }
   RestoreWatch& restore_watch() { return *restore_watch_; }
   WriteOrder& order() { return order_; }
@@ -105,7 +107,9 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   ClockTrust& clock_trust() { return clock_trust_; }
   const gossip::Faults& faults() const { return faults_; }
   // Whether the owner has to close the store and open it again: reopening.h.
-  bool must_reopen() const { return members_->saved()->reopening != Reopening::kNone; }
+  bool must_reopen() const;
+  // Whether records are missing whose keys are unknown: loss_keeper.h. Takes no lock.
+  bool lacks_records() const { return loss_->is_open(); }
 
   // As Engine::Apply; the one way in for records of other nodes. Call Feed::Wake afterwards. With
   // a floor in `scope` it is Engine::Fill. Errors also as CheckScope.
@@ -147,15 +151,12 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   bool AreNews(absl::Span<const storage::RecordView> records);
   bool IsReplaced(const storage::Record& record);
 
-  // As Step of LedgerKeeper, FloorKeeper, ClockTrust and RestoreWatch, and a step of reading the
-  // keys in quarantine again. Updates is_damaged. For one thread at a time.
+  // As Step of the keepers, ClockTrust and RestoreWatch, and a step of reading the keys in
+  // quarantine again. Updates is_damaged. For one thread at a time.
   absl::StatusOr<bool> KeepMarks(absl::Duration steady, absl::Time wall);
   // DATA_LOSS (RECORD_DAMAGED) if a key is in quarantine. May wait for a step of maintenance.
   absl::Status CheckUndamaged();
-  // What that found the last time.
-  bool is_damaged() const { return is_damaged_.load(); }
-  // Whether the store has unread pages, or has lost records whose keys it cannot name.
-  bool lacks_records() const { return false; }
+  bool is_damaged() const { return is_damaged_.load(); }  // What that found the last time.
   // Returns Heartbeat::lsn, for an answer that waits for ExposedLsn.
   storage::Lsn ToldLsn() const;
 
@@ -222,6 +223,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   ClockTrust clock_trust_;
   std::unique_ptr<LedgerKeeper> keeper_;
   std::unique_ptr<MembersKeeper> members_;
+  std::unique_ptr<LossKeeper> loss_;
   std::unique_ptr<Discarder> discarder_;
   std::unique_ptr<FloorKeeper> floors_;
   std::unique_ptr<RestoreWatch> restore_watch_;
@@ -234,8 +236,7 @@ class ReplicaStore final : public storage::ChangeObserver, public merkle::LeafSo
   Scope scope_ ABSL_GUARDED_BY(scope_mutex_);
   std::atomic<uint64_t> transit_bytes_ = 0;
   std::atomic<bool> is_damaged_ = false;
-  std::atomic<bool> is_rechecking_ =
-      false;  // A key may have left quarantine, and not be published.
+  std::atomic<bool> is_rechecking_ = false;  // A key may have left quarantine, unpublished.
   std::atomic<uint64_t> checked_change_count_ = UINT64_MAX;
   mutable std::atomic<uint64_t> visited_count_ = 0;
 };

@@ -78,6 +78,7 @@ absl::Status CheckFitForBackup(const Replica& replica, absl::Time now) {
 
 absl::StatusOr<PinnedSnapshot> SnapshotSaver::Pin(const SnapshotOrder& order) {
   ReplicaStore& store = replica_->store();
+  const bool lacks_records = store.lacks_records();
   absl::Status fitness = CheckFitForBackup(*replica_, order.now);
   if (order.if_behind == IfBehind::kRefuse) SLIP_RETURN_IF_ERROR(fitness);
   // Before the snapshot is pinned, so that it has all that the marks cover. A key in quarantine is
@@ -89,7 +90,8 @@ absl::StatusOr<PinnedSnapshot> SnapshotSaver::Pin(const SnapshotOrder& order) {
   // It may have heard of a floor meanwhile.
   if (store.floors().is_stale()) fitness = StaleError();
   if (order.if_behind == IfBehind::kRefuse) SLIP_RETURN_IF_ERROR(fitness);
-  if (base::ReasonOf(fitness) == gossip::kReasonNodeStale || store.members().saved()->is_pooled) {
+  if (base::ReasonOf(fitness) == gossip::kReasonNodeStale || store.members().saved()->is_pooled ||
+      lacks_records) {
     // They would vouch for which keys were deleted. Without them, a node that is restored from the
     // snapshot is stale in its turn.
     pinned.source.floor = {};

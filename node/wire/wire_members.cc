@@ -56,6 +56,8 @@ void TroublesToProto(const gossip::Troubles& troubles, v1::Troubles& message) {
   message.set_is_disk_nearly_full(troubles.is_disk_nearly_full);
   message.set_has_future_versions(troubles.has_future_versions);
   message.set_has_wrong_clock(troubles.has_wrong_clock);
+  message.set_lacks_records(troubles.lacks_records);
+  message.set_has_unread_pages(troubles.has_unread_pages);
   message.set_certificate_ends_at_ms(troubles.certificate_ends_at_ms);
 }
 
@@ -65,6 +67,8 @@ gossip::Troubles TroublesFromProto(const v1::Troubles& message) {
           .is_disk_nearly_full = message.is_disk_nearly_full(),
           .has_future_versions = message.has_future_versions(),
           .has_wrong_clock = message.has_wrong_clock(),
+          .lacks_records = message.lacks_records(),
+          .has_unread_pages = message.has_unread_pages(),
           .certificate_ends_at_ms = message.certificate_ends_at_ms()};
 }
 

@@ -54,6 +54,27 @@ TEST_F(QuarantineTest, AKeyThatIsDamagedEverywhereStopsNoFloorNoJoinAndNoQuorum)
   EXPECT_OK(cluster_.at(added).store().CheckUndamaged());
 }
 
+TEST_F(QuarantineTest, AKeyThatIsDamagedEverywhereIsAbsentOnceItHasExpired) {
+  Grow();
+  const absl::Time end = cluster_.now() + absl::Seconds(40);
+  const auto end_ms = static_cast<uint64_t>(absl::ToUnixMillis(end));
+  cluster_.Write(0, {{.key = "k", .value = kValue, .expires_at_ms = end_ms}});
+  Settle();
+  for (size_t index = 0; index < 3; ++index) Damage(index);
+  const size_t heir = BootNew({.join = {"node0"}});
+  Pass(end - cluster_.now() + absl::Seconds(1));
+  ASSERT_EQ(cluster_.at(heir).store().quarantine().inherited_count(), 1);
+  EXPECT_EQ(Everywhere("k"), "- - - -");
+  for (const size_t index : {size_t{0}, heir}) {
+    ASSERT_OK_AND_ASSIGN(const storage::ReadResult read, cluster_.Read(index, "k", Level::kAll));
+    EXPECT_FALSE(read.found);
+  }
+  // No other key asks for a floor.
+  Pass(absl::Minutes(2));
+  EXPECT_OK(cluster_.at(0).store().CheckUndamaged());
+  EXPECT_OK(cluster_.at(heir).store().CheckUndamaged());
+}
+
 TEST_F(QuarantineTest, NobodyTellsOfADamagedKeyOnceItIsCollectedThoughNothingIsWritten) {
   Grow();
   // Beside so many keys it is worth no checkpoint, and so stays in memory after the sweep.
