@@ -43,14 +43,15 @@ absl::string_view WithoutHint(const absl::Status& status) {
   return status.message().substr(0, status.message().find('\n'));
 }
 
-// Returns the first response to a watch of the keys of `request` from now on.
+// Returns the first response to a watch of the keys of `request` from now on that has a token. An
+// incomplete node may give none.
 absl::StatusOr<v1::WatchResponse> Probe(Client& client, v1::WatchRequest request) {
   request.clear_token();
   request.clear_present();
   v1::WatchResponse first;
   SLIP_RETURN_IF_ERROR(client.Watch(request, [&first](const v1::WatchResponse& response) {
     first = response;
-    return first.token().empty();
+    return first.token().empty() && !first.has_incomplete();
   }));
   return first;
 }
@@ -136,7 +137,7 @@ absl::Status WatchRun::Call() {
   }
   // A present state that was broken off may have shown a write that is lost by now.
   if (request_.present()) shown_.StartOver();
-  repeats_present_ = request_.present() && has_begun_;
+  repeats_present_ = request_.present() && has_begun_ && !origin_.empty();
   if (repeats_present_) request_.set_token(origin_);
   // Coming back to an endpoint means that all others have been tried.
   request_.set_may_start_over(is_token_too_old_ || refusers_.contains(client_->endpoint()));
@@ -207,8 +208,8 @@ absl::StatusOr<bool> WatchRun::Take(const v1::WatchResponse& response) {
 bool WatchRun::FindsUnfit(const v1::WatchResponse& response) {
   const absl::Duration now = node::SteadyNow();
   was_current_ = was_current_ || response.current();
-  incomplete_since_ =
-      response.has_incomplete() ? std::min(incomplete_since_, now) : absl::InfiniteDuration();
+  const bool is_lacking = response.has_incomplete() && !request_.allow_behind();
+  incomplete_since_ = is_lacking ? std::min(incomplete_since_, now) : absl::InfiniteDuration();
   const absl::Duration patience = was_current_ ? kPatience : absl::ZeroDuration();
   return response.cut_off() || now >= incomplete_since_ + patience;
 }

@@ -70,7 +70,7 @@ class WatchRun {
   void SayOnce(absl::string_view cause, absl::string_view message);
 
   v1::WatchRequest request_;  // Of the next call.
-  std::string origin_;        // A token from before the present state was asked for.
+  std::string origin_;        // A token from before the present state was asked for, or empty.
   const Options options_;
   const Session& session_;
   ShownKeys shown_;

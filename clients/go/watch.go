@@ -12,8 +12,8 @@ import (
 // again, or be older than an earlier one. A program that is slow to take events holds up nobody,
 // and still gets the last state of each key.
 //
-// While its node may lack keys, it makes up no delete, gives no [EventCurrent] unless it allows
-// that, and looks for a node that lacks none.
+// While its node may lack keys, it makes up no delete. Unless it allows that, it also gives no
+// [EventCurrent], and looks for a node that lacks none.
 type Watcher struct {
 	events chan Event
 	cancel context.CancelFunc

@@ -165,7 +165,7 @@ func (f *follower) read(ctx context.Context, stream *watchStream, first *pb.Watc
 // findsUnfit reports whether the watch should look for a better node than the one that has said
 // this.
 func (f *follower) findsUnfit(response *pb.WatchResponse) bool {
-	if response.Incomplete == nil {
+	if response.Incomplete == nil || f.request.AllowBehind {
 		f.incompleteSince = time.Time{}
 		return response.CutOff
 	}

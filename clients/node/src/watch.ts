@@ -164,7 +164,8 @@ export class Watch implements AsyncIterable<WatchEvent> {
   /** Returns whether the watch should look for a better node than the one that has said this. */
   #findsUnfit({ cutOff, incomplete }: Response<"Watch">): boolean {
     const now = performance.now();
-    this.#incompleteSince = incomplete ? Math.min(this.#incompleteSince, now) : Infinity;
+    const isLacking = incomplete && !this.#allowBehind;
+    this.#incompleteSince = isLacking ? Math.min(this.#incompleteSince, now) : Infinity;
     return cutOff || now >= this.#incompleteSince + (this.#maker.isCurrent ? PATIENCE_MS : 0);
   }
 

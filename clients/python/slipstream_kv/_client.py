@@ -26,8 +26,8 @@ class Watch:
   again. If changes are lost, all live keys come anew. A watch with `present` or `known` then also
   gives a "delete" for each key that is gone. Any other first gives a "reset": forget all keys.
 
-  While its node may lack keys, it makes up no delete, gives no "current" without `allow_behind`,
-  and looks for a node that lacks none.
+  While its node may lack keys, it makes up no delete. Without `allow_behind` it also gives no
+  "current", and looks for a node that lacks none.
   """
 
   def __init__(self, watcher: Watcher) -> None:

@@ -214,7 +214,8 @@ class Watcher:
         self.token = self._next_token
     self._teller.note(incomplete)
     now = time.monotonic()
-    self._incomplete_since = min(self._incomplete_since, now) if incomplete else math.inf
+    is_lacking = incomplete and not self._request.allow_behind
+    self._incomplete_since = min(self._incomplete_since, now) if is_lacking else math.inf
     patience = 0 if self._is_catching_up else _PATIENCE_SECONDS
     is_unfit = response.cut_off or now >= self._incomplete_since + patience
     if is_unfit and now >= self._looked_at + _LOOK_AROUND_SECONDS:
