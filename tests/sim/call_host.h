@@ -53,12 +53,13 @@ class CallHost : public node::Host, public std::enable_shared_from_this<CallHost
   void AcknowledgeAll() { Acknowledge(executed_.size()); }
   // For a call that answers. The service may still wake its host, which a daemon keeps for it.
   void OutliveThisAction();
+  // Returns an action that keeps this object, and runs `then` with OK.
+  std::function<void()> ActionOf(node::Then then);
 
   NodeHost& host_;
   World& world_;
 
  private:
-  std::function<void()> ActionOf(node::Then then);
   void Acknowledge(size_t count);
 
   const node::Service service_;

@@ -81,6 +81,8 @@ class NodeHost {
   void ReplaceDisk(std::unique_ptr<storage::MemoryFileSystem> disk, Replacement replacement);
   // Nothing reaches the node and it does nothing until then.
   void PauseUntil(absl::Time time) { paused_until_ = time; }
+  // Since the last pause of this life; infinite if there was none.
+  absl::Duration TimeAwake() const { return world_->scheduler.now() - paused_until_; }
   // No sync ends from now on, until ResumeDisk or the end of this life.
   void HangDisk() {
     if (is_up()) hang_.Begin();

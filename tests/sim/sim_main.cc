@@ -9,6 +9,7 @@
 //   sim_main --edges ...          runs of a hub whose edges mirror prefixes
 //   sim_main --machines ...       runs with wrong clocks, unreadable sectors and a Redis client
 //   sim_main --groups ...         runs in which a Redis group has to change its active node
+//   sim_main --plain ...          runs of clients that name no option, and of single accidents
 //   sim_main --wide ...           runs of 7 to 10 nodes, which take turns at gossip
 //
 // Exits with 1 if one fails, after printing the promise that it broke and the end of its trace, and
@@ -47,7 +48,7 @@ bool ParseArguments(int count, char** values, Arguments& arguments) {
     if (number == nullptr || !absl::SimpleAtoi(value, number)) {
       absl::FPrintF(stderr,
                     "%s: not --seed=NUMBER, --seeds=COUNT, --long, --churn, --past, --serial, "
-                    "--edges, --machines, --groups or --wide\n",
+                    "--edges, --machines, --groups, --plain or --wide\n",
                     values[index]);
       return false;
     }

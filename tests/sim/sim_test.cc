@@ -97,6 +97,15 @@ TEST_P(MachinesSimTest, IsAsGoodAsNewAfterWrongClocksAndBadDisks) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, MachinesSimTest, SeedsUpTo(40), testing::PrintToStringParamName());
 
+class PlainSimTest : public testing::TestWithParam<uint64_t> {};
+
+TEST_P(PlainSimTest, GivesAClientThatNamesNoOptionTheRightAnswerOrAnError) {
+  EXPECT_TRUE(KeptAllPromises(RunSimulation(GetParam(), Kind::kPlain))) << "with --plain";
+}
+
+// The sample begins with each of the twelve accidents once.
+INSTANTIATE_TEST_SUITE_P(Seeds, PlainSimTest, SeedsUpTo(120), testing::PrintToStringParamName());
+
 // A cluster that refuses every call is linearizable, too.
 TEST(SerialSimTest, HasCallsSucceedInMostRunsAndLeadersReplacedInSeveral) {
   for (const Kind kind : {Kind::kShort, Kind::kChurn, Kind::kSerial}) {

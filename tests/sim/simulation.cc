@@ -50,6 +50,7 @@
 #include "tests/sim/node_description.h"
 #include "tests/sim/node_host.h"
 #include "tests/sim/past.h"
+#include "tests/sim/plain/plain.h"
 #include "tests/sim/serial_clients.h"
 #include "tests/sim/simulation_config.h"
 #include "tests/sim/watch_client.h"
@@ -409,6 +410,7 @@ absl::optional<Kind> ParseKind(absl::string_view name) {
   if (name == "past") return Kind::kPast;
   if (name == "machines") return Kind::kMachines;
   if (name == "groups") return Kind::kGroups;
+  if (name == "plain") return Kind::kPlain;
   if (name == "edges") return Kind::kEdges;
   return absl::nullopt;
 }
@@ -422,6 +424,7 @@ SimulationResult RunSimulation(uint64_t seed, Kind kind) {
   if (kind == Kind::kPast) return RunPast(seed);
   if (kind == Kind::kMachines) return RunMachines(seed);
   if (kind == Kind::kGroups) return RunGroups(seed);
+  if (kind == Kind::kPlain) return RunPlain(seed);
   if (kind == Kind::kEdges) return RunEdges(seed);
   return kind == Kind::kChurn ? RunChurn(seed) : Simulation(seed, kind).Run();
 }

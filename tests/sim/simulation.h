@@ -19,7 +19,7 @@ namespace slipstream::sim {
 // All runs but the long and the wide ones of the seeds from 1 to this are made for every change.
 inline constexpr uint64_t kTestedSeedCount = 50;
 
-// Returns the kind that is called "short", "long", "churn", "serial", "wide", "past" or "edges".
+// Returns the kind that is called "short", or as a flag of sim_main: "long", "churn" and so on.
 absl::optional<Kind> ParseKind(absl::string_view name);
 
 // Runs `seed` from start to end.

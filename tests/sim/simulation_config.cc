@@ -1,7 +1,9 @@
 #include "tests/sim/simulation_config.h"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/random.h"
@@ -239,6 +241,35 @@ SimulationConfig DrawMachinesConfig(base::Random& rng) {
   return config;
 }
 
+// Two, three or five voters and perhaps a non-voter, with the default times. Messages and the queue
+// of pushes are so small that a few large values are a backlog.
+SimulationConfig DrawPlainConfig(base::Random& rng) {
+  constexpr std::array<size_t, 4> kVoterCounts = {2, 3, 3, 5};
+  const size_t voter_count = kVoterCounts[rng.Below(kVoterCounts.size())];
+  const size_t node_count = voter_count + (rng.OneIn(4) ? 1 : 0);
+  NodeConfig node{.replica = DrawReplicaOptions(voter_count, rng), .scrubs = rng.OneIn(2)};
+  node::ReplicaOptions& options = node.replica;
+  options.gossip_interval = node::ReplicaOptions().gossip_interval;
+  options.call_timeout = node::ReplicaOptions().call_timeout;
+  options.message_bytes_max = 4096;
+  options.push_queue_bytes_max = 16 << 10;
+  options.storage.sync = storage::SyncPolicy::kAlways;
+  options.storage.on_damage = storage::OnDamage::kServeRest;
+  if (rng.OneIn(2)) options.expired_grace = absl::Seconds(3);
+  SimulationConfig config;
+  for (size_t index = 0; index < node_count; ++index) {
+    options.name = options.machine.node = absl::StrCat("name", index);
+    node.clock_offset = absl::Milliseconds(1) * rng.Fraction();
+    if (index == voter_count) {
+      options.join = std::exchange(options.peers, {});
+      options.is_non_voter = true;
+    }
+    config.nodes.push_back(node);
+  }
+  config.network = {.duplicate = 0.01, .delay_max = absl::Milliseconds(1 + rng.Below(10))};
+  return config;
+}
+
 void AddSerialClients(SimulationConfig& config, base::Random& rng) {
   config.serial = {.client_count = 3 + rng.Below(5),
                    .key_count = 3 + rng.Below(4),
@@ -285,6 +316,7 @@ void FocusOnLeader(SimulationConfig& config, base::Random& rng) {
 SimulationConfig DrawConfig(uint64_t seed, Kind kind, base::Random& rng) {
   if (kind == Kind::kPast) return DrawPastConfig(rng);
   if (kind == Kind::kMachines) return DrawMachinesConfig(rng);
+  if (kind == Kind::kPlain) return DrawPlainConfig(rng);
   SimulationConfig config =
       kind == Kind::kChurn ? DrawChurnConfig(rng) : DrawFixedConfig(kind, rng);
   if (kind == Kind::kSerial || seed % kSerialPeriod == kSerialPeriod - 1) {

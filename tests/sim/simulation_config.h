@@ -27,7 +27,19 @@ namespace slipstream::sim {
 // A run of kEdges has a hub and its mirrors: edges/edges.h.
 // A run of kMachines has wrong clocks and bad disks: machines.h.
 // A run of kGroups has a Redis group and its client: groups/groups.h.
-enum class Kind { kShort, kLong, kChurn, kSerial, kWide, kPast, kEdges, kMachines, kGroups };
+// A run of kPlain has clients that name no option, and one accident at a time: plain/plain.h.
+enum class Kind {
+  kShort,
+  kLong,
+  kChurn,
+  kSerial,
+  kWide,
+  kPast,
+  kEdges,
+  kMachines,
+  kGroups,
+  kPlain
+};
 
 // How a node comes to lack a few keys of many, for the cost of its repair to be checked.
 enum class Absence { kStopped, kKilledAfterLoad, kWithoutMarks };

@@ -49,6 +49,15 @@ class RedisConnection final : public CallHost {
   node::redis::Conversation conversation_;
 };
 
+}  // namespace
+
+std::string EncodeRedisRequest(const std::vector<std::string>& words) {
+  std::string request = absl::StrCat("*", words.size(), "\r\n");
+  for (const std::string& word : words)
+    absl::StrAppend(&request, "$", word.size(), "\r\n", word, "\r\n");
+  return request;
+}
+
 absl::StatusOr<std::string> ReadRedisReply(const std::string& reply) {
   const size_t line_end = reply.find("\r\n");
   const std::string line = reply.substr(1, line_end - 1);
@@ -57,16 +66,11 @@ absl::StatusOr<std::string> ReadRedisReply(const std::string& reply) {
   return line == "-1" ? "" : reply.substr(line_end + 2, reply.size() - line_end - 4);
 }
 
-}  // namespace
-
 absl::StatusOr<std::string> CallRedis(NodeHost& host, World& world,
                                       const std::vector<std::string>& words) {
-  std::string request = absl::StrCat("*", words.size(), "\r\n");
-  for (const std::string& word : words)
-    absl::StrAppend(&request, "$", word.size(), "\r\n", word, "\r\n");
   const auto connection = std::make_shared<RedisConnection>(&host, &world);
   node::redis::Conversation& conversation = connection->conversation();
-  conversation.Append(request);
+  conversation.Append(EncodeRedisRequest(words));
   conversation.RunTurn();
   world.scheduler.RunUntil(world.scheduler.now() + kReplyTimeMax,
                            [&conversation] { return !conversation.is_busy(); });

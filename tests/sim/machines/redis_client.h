@@ -12,9 +12,12 @@
 
 namespace slipstream::sim {
 
+std::string EncodeRedisRequest(const std::vector<std::string>& words);
+// Returns the text or number of `reply`, which is empty for a null, or UNAVAILABLE with its error.
+absl::StatusOr<std::string> ReadRedisReply(const std::string& reply);
+
 // Sends one command on a new connection to `host`, which must stay up, and lets time pass until it
-// is answered. Returns the reply's text or number, which is empty for a null, or UNAVAILABLE with
-// its error. Reports a failure if no reply comes.
+// is answered. Returns as ReadRedisReply. Reports a failure if no reply comes.
 absl::StatusOr<std::string> CallRedis(NodeHost& host, World& world,
                                       const std::vector<std::string>& words);
 
