@@ -198,25 +198,27 @@ class PlainCall final : public WakingHost, public node::Client {
 
   void List() {
     list_.emplace(node::ListRun::Open(&consistency_, {.range = {.prefix = key()}}).value());
-    consistency_.WhenMet(Paging([this]() -> absl::StatusOr<node::CallStep> {
-      SLIP_ASSIGN_OR_RETURN(node::ListRun::Page page, list_->Next(kVisitedPerStep));
-      for (node::ListItem& item : page.items) answer_.found[item.key] = std::move(item.value);
-      return page.step;
-    }));
+    WhenCaughtUp(consistency_, Paging([this]() -> absl::StatusOr<node::CallStep> {
+                   SLIP_ASSIGN_OR_RETURN(node::ListRun::Page page, list_->Next(kVisitedPerStep));
+                   for (node::ListItem& item : page.items)
+                     answer_.found[item.key] = std::move(item.value);
+                   return page.step;
+                 }));
   }
 
   void Scan() {
     scan_.emplace(&service(), storage::RangeOfPrefix(key()));
-    consistency_.WhenMet(Paging([this]() -> absl::StatusOr<node::CallStep> {
-      SLIP_ASSIGN_OR_RETURN(
-          absl::optional<node::ScanPage> page,
-          scan_->Next({.key_prefix = key(), .after = scanned_, .visited_max = kVisitedPerStep}));
-      if (!page.has_value()) return node::CallStep();
-      for (node::ScanItem& item : page->items)
-        answer_.found[item.record.key] = std::move(item.record.value);
-      scanned_ = page->last_key_id;
-      return node::CallStep{.lsn = page->lsn, .is_last = !scanned_.has_value()};
-    }));
+    WhenCaughtUp(consistency_, Paging([this]() -> absl::StatusOr<node::CallStep> {
+                   SLIP_ASSIGN_OR_RETURN(absl::optional<node::ScanPage> page,
+                                         scan_->Next({.key_prefix = key(),
+                                                      .after = scanned_,
+                                                      .visited_max = kVisitedPerStep}));
+                   if (!page.has_value()) return node::CallStep();
+                   for (node::ScanItem& item : page->items)
+                     answer_.found[item.record.key] = std::move(item.record.value);
+                   scanned_ = page->last_key_id;
+                   return node::CallStep{.lsn = page->lsn, .is_last = !scanned_.has_value()};
+                 }));
   }
 
   void Count() {
@@ -275,7 +277,7 @@ class PlainCall final : public WakingHost, public node::Client {
     const absl::Time now = Now();
     const absl::StatusOr<node::WatchPage> page =
         is_gone() ? absl::DeadlineExceededError("the watch is not current")
-                  : host_.watchers().at(watch_id_).Next(service().Read());
+                  : host_.watchers().at(watch_id_).Next(consistency_.Read());
     if (!page.ok()) return EndWatch(page.status());
     host_.WhenDurable(page->lsn, [self = Shared(), page = *page, now] {
       if (page.starts_over) self->answer_.found.clear();
@@ -342,8 +344,7 @@ class RedisCall final : public WakingHost {
         parts_{.shared = {.service = &service(), .rules = &rules_, .users = [] { return nullptr; }},
                .gate = &gate_,
                .access_log = &access_log_,
-               .run_on_write_thread = [this](node::Then then) { RunOnReader(std::move(then)); },
-               .standing = {.steady_now = [host] { return host->Uptime(); }}},
+               .run_on_write_thread = [this](node::Then then) { RunOnReader(std::move(then)); }},
         conversation_(
             &parts_, &post_, {}, /*identify=*/nullptr,
             /*has_hung_up=*/[world, deadline] { return world->scheduler.now() >= deadline; },

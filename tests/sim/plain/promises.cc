@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 
@@ -124,7 +125,7 @@ void Promises::CheckCount(absl::string_view invariant, const Visit& visit, absl:
 std::vector<std::string> Promises::KeysWith(absl::string_view prefix) const {
   std::vector<std::string> keys;
   for (auto each = writes_.lower_bound(prefix);
-       each != writes_.end() && each->first.starts_with(prefix); ++each)
+       each != writes_.end() && absl::StartsWith(each->first, prefix); ++each)
     keys.push_back(each->first);
   return keys;
 }
