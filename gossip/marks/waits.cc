@@ -85,8 +85,8 @@ bool Waits::IsReached(const Wait& wait) const {
   size_t count = peer_marks_.CountCovering(wait.token);
   // A heartbeat may overtake the answer to the push, which alone says what was superseded.
   for (const auto& [node_id, peer] : peer_marks_.present()) {
-    if (count > 0 && wait.first_written != 0 && is_pushing_(node_id, wait.token.Of(actor_)) &&
-        peer_marks_.Votes(peer) && peer_marks_.HasSynced(peer, wait.token)) {
+    if (count > 0 && wait.first_written != 0 && peer_marks_.Votes(peer) &&
+        peer_marks_.HasSynced(peer, wait.token) && is_pushing_(node_id, wait.token.Of(actor_))) {
       --count;
     }
   }

@@ -34,6 +34,7 @@ Pusher::Pusher(ProtocolState* state, HeartbeatExchange* heartbeats)
 bool Pusher::IsPushing(gossip::NodeId node_id, base::Hlc hlc) const {
   const auto link = links_.find(node_id);
   if (link == links_.end()) return false;
+  if (hlc > link->second.sent_through) return link->second.queue->bytes() > 0;
   const auto stretch = link->second.stretches.lower_bound(hlc);
   return stretch != link->second.stretches.end() && stretch->second < hlc;
 }
@@ -137,6 +138,7 @@ void Pusher::Send(gossip::NodeId node_id, Link& link, PushLoad load) {
   link.bytes += load.bytes;
   const base::Hlc through = stretch.through;
   link.stretches[through] = stretch.after;
+  link.sent_through = std::max(link.sent_through, through);
   link.conversation.Call(state_.BulkRouteTo(node_id, load.release_lsn, state_.scope()),
                          std::move(load.request),
                          [this, &link, node_id, through, count = load.record_count,

@@ -84,6 +84,7 @@ class Pusher {
     uint64_t record_count = 0;                 // The records in flight.
     size_t bytes = 0;                          // Their size.
     std::map<base::Hlc, base::Hlc> stretches;  // Of those pushes: `after` by `through`.
+    base::Hlc sent_through = 0;
   };
 
   bool IsPushing(gossip::NodeId node_id, base::Hlc hlc) const;

@@ -41,6 +41,15 @@ class StandbyTest(ports.RedisTestCase):
     cluster.wait_for_votes(nodes)
     return nodes, links
 
+  def assert_counts(self, node: cluster.Node, count: int) -> None:
+    """The node refuses to count until its count is right."""
+    def refusal():
+      answer = self.connect_when_ready(node)("dbsize")
+      if str(answer).startswith("-LOADING"):
+        return answer
+      self.assertEqual(answer, count)
+    wait_until_none(refusal)
+
   def test_a_full_disk_yields_to_any_member_with_room_and_serves_as_the_last(self):
     os.mkdir(self.path("n1"))
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=40m", "none", self.path("n1")], check=True)
@@ -77,7 +86,7 @@ class StandbyTest(ports.RedisTestCase):
     second.start()
     self.assertEqual(self.connect_when_ready(first)("get", "a"), b"1")
 
-  def test_a_node_with_a_new_disk_takes_clients_only_when_it_has_caught_up(self):
+  def test_a_node_with_a_new_disk_misses_no_key_while_it_fills(self):
     (standby, emptied), links = self.start_two_behind_links()
     self.connect_when_ready(standby).pipeline(*(("set", number, 1) for number in range(200)))
     emptied.kill()
@@ -85,11 +94,10 @@ class StandbyTest(ports.RedisTestCase):
     for link in links:
       link.round_trip_seconds = 0.2  # So a client meets it at each step of its admission.
     client = self.connect_when_ready(emptied.start())
-    self.assertEqual(client("dbsize"), 200)
-    wait_until_none(lambda: self.assertEqual(client("ping"), "+PONG") or
-                    cluster.outcome_of(emptied.put, b"a", level=cluster.kv.LEVEL_ALL) != "OK")
+    self.assertEqual(client("mget", *range(200)), [b"1"] * 200)
+    self.assert_counts(emptied, 200)
 
-  def test_a_node_that_was_frozen_takes_clients_only_when_it_has_caught_up(self):
+  def test_a_node_that_was_frozen_misses_no_key_while_it_catches_up(self):
     nodes, links = self.start_two_behind_links()
     standby, _ = map(self.connect_when_ready, nodes)
     nodes[1].signal(signal.SIGSTOP)
@@ -98,7 +106,8 @@ class StandbyTest(ports.RedisTestCase):
       link.bytes_per_second = 1e6
     standby.pipeline(*(("set", number, os.urandom(10_000)) for number in range(200)))
     nodes[1].signal(signal.SIGCONT)
-    self.assertEqual(self.connect_when_ready(nodes[1])("dbsize"), 200)
+    self.assertEqual(self.connect(nodes[1])("strlen", 199), 10_000)
+    self.assert_counts(nodes[1], 200)
 
   def test_a_frozen_node_runs_nothing_of_a_long_pipeline_whose_client_has_hung_up(self):
     node, _ = self.start_voters(2)

@@ -143,6 +143,20 @@ class DebtTest : public testing::Test, public Client {
     });
   }
 
+  // The node 0 writes "k" with a fast clock before it meets the others.
+  void LeaveVersionFromTheFuture() {
+    cluster_.Kill(2);
+    cluster_.Kill(0);
+    cluster_.SetClock(0, absl::Hours(2));
+    cluster_.Isolate(0, true);
+    cluster_.Start(0);
+    Pass(2);
+    cluster_.Put(0, "k", "early");
+    cluster_.Isolate(0, false);
+    cluster_.Start(2);
+    Pass(20);
+  }
+
   // The `holders` get a write of the node 0 beyond their marks, and that node stays away.
   void LeaveOrphan(const std::vector<size_t>& holders) {
     const storage::Record orphan{
@@ -343,18 +357,33 @@ TEST_F(DebtTest, AReturningMachineIsAskedButHoldsTheMajorityUpOnlyWhileItAnswers
 }
 
 TEST_F(DebtTest, OneFastClockDoesNotStopTheOthers) {
-  cluster_.Kill(2);
-  cluster_.Kill(0);
-  cluster_.SetClock(0, absl::Hours(2));
-  cluster_.Isolate(0, true);
-  cluster_.Start(0);
-  Pass(2);
-  cluster_.Put(0, "k", "early");
-  cluster_.Isolate(0, false);
-  cluster_.Start(2);
-  Pass(20);
+  LeaveVersionFromTheFuture();
   EXPECT_EQ(Kind(), DebtKind::kNone);
   EXPECT_EQ(Count(), "1");
+}
+
+TEST_F(DebtTest, AQuorumWriteThatAFastClockHasShadowedIsNotAcknowledged) {
+  LeaveVersionFromTheFuture();
+  Replica& writer = cluster_.at(2);
+  const base::Version written = cluster_.Put(2, "k", "later").versions[0];
+  absl::optional<absl::Status> outcome;
+  writer.Await({.token = {written},
+                .level = gossip::Level::kQuorum,
+                .timeout = absl::Seconds(5),
+                .first_written = written.hlc,
+                .done = [&](const absl::Status& status, auto) { outcome = status; }});
+  Outbox sent;
+  writer.Tick(cluster_.now(), sent);
+  for (const size_t to : {1, 0}) {
+    for (const PeerCall& call : sent.calls) {
+      if (ReplicaCluster::IndexOf(call.endpoint) != to) continue;
+      Outbox ended;
+      writer.OnReply(call.call_id, cluster_.Answer(2, to, call.request, call.scope), {},
+                     cluster_.now(), ended);
+      for (auto& each : ended.answers) each();
+    }
+  }
+  EXPECT_EQ(base::ReasonOf(outcome.value()), "OUTCOME_UNKNOWN");
 }
 
 TEST_F(DebtTest, AFullNodeServesOnlyWhileNoVoterCanRelieveIt) {
