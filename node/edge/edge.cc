@@ -37,6 +37,15 @@ absl::Status WhyNotCompared(const EdgeOptions& options, absl::string_view prefix
   return NoMirrorError(prefix);
 }
 
+// No root has a damaged key, so equal ones prove nothing beside such a key.
+absl::Status CheckEvidence(const MirrorRoots& roots) {
+  if (roots.edge != roots.hub || !(roots.hub_has_damage || roots.edge_has_damage))
+    return absl::OkStatus();
+  return absl::UnavailableError(
+      absl::StrCat(roots.hub_has_damage ? "the hub" : "this edge",
+                   " has damaged or lost records, which may be of this prefix"));
+}
+
 ResumeSide SideOf(const v1::MirrorOrder& order) {
   switch (order.side()) {
     case v1::MIRROR_SIDE_HUB:
@@ -62,8 +71,8 @@ struct Edge::Proof {
 
 Edge::Edge(const EdgeOptions& options, Parts parts) : options_(options), parts_(std::move(parts)) {
   for (const MirroredPrefix& each : options_.prefixes) {
-    if (!each.uploads() && parts_.gaps != nullptr) parts_.gaps->Set(each.prefix, {each.range()});
-    if (!each.uploads() || !options_.hub.empty()) undecided_.insert(each.prefix);
+    if (parts_.gaps != nullptr) parts_.gaps->Set(each.prefix, GapsAtStart(each));
+    undecided_.insert(each.prefix);
   }
   parts_.loop->RunNow([this] {
     base::Random rng(parts_.seed);
@@ -184,7 +193,7 @@ void Edge::Compare(const std::string& prefix, absl::Duration timeout,
     ReadRoots({*proof.edge, *proof.hub, *proof.callbacks}, storage::RangeOfPrefix(prefix),
               [&proof](const MirrorRoots& roots) {
                 proof.roots = roots;
-                proof.callbacks->End(absl::OkStatus());
+                proof.callbacks->End(CheckEvidence(roots));
               });
   });
 }
@@ -215,9 +224,10 @@ absl::StatusOr<std::unique_ptr<MirrorSide>> Edge::OpenHub() {
                                    options_.heartbeat.value_or(absl::ZeroDuration()));
 }
 
-void Edge::SetGaps(const MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps,
-                   GapCause cause) {
-  if (parts_.gaps != nullptr) parts_.gaps->Set(mirrored.prefix, std::move(gaps), cause);
+void Edge::SetGaps(const MirroredPrefix& mirrored, PrefixGaps gaps) {
+  const bool may_close_soon = gaps.cause == GapCause::kNotFetched && !options_.hub.empty();
+  if (parts_.gaps != nullptr) parts_.gaps->Set(mirrored.prefix, std::move(gaps));
+  if (may_close_soon) return;
   absl::MutexLock lock(&mutex_);
   undecided_.erase(mirrored.prefix);
   decided_.Notify();
@@ -228,10 +238,7 @@ void Edge::AwaitDownload(const MirroredPrefix& mirrored) {
   const auto take = [this, &mirrored](const absl::StatusOr<std::vector<MaybeContent>>& read) {
     const bool is_whole = read.ok() && read->front().has_value() &&
                           ParsePairing(read->front()->value).value_or(Pairing()).agreed_at_ms != 0;
-    if (options_.hub.empty())
-      SetGaps(mirrored,
-              is_whole ? std::vector<storage::ListRange>() : std::vector{mirrored.range()},
-              GapCause::kNotCopied);
+    if (options_.hub.empty()) SetGaps(mirrored, is_whole ? PrefixGaps() : GapsAtStart(mirrored));
     if (is_whole) {
       --awaited_count_;
     } else {
@@ -242,15 +249,14 @@ void Edge::AwaitDownload(const MirroredPrefix& mirrored) {
                   callbacks_->OnOutcome(take));
 }
 
-// The member that runs the upload may be off, and must then find the values at the others. While it
-// fetches, they lack keys too.
+// The member that runs the upload may be off, and must then find the values at the others. Until it
+// has fetched, they lack keys too.
 void Edge::FollowPairing(const MirroredPrefix& mirrored) {
   const auto take = [this, &mirrored](const absl::StatusOr<std::vector<MaybeContent>>& read) {
     if (read.ok()) {
       const Pairing pairing =
           ParsePairing(read->front().value_or(KeyContent()).value).value_or(Pairing());
-      const Coverage coverage = CoverageOf(mirrored.direction, absl::make_optional(pairing));
-      SetGaps(mirrored, *GapsOf(coverage, mirrored.range()), GapCause::kNotCopied);
+      SetGaps(mirrored, GapsByPairing(mirrored, read->front()));
       own_side_->SetHold(mirrored.range(), {kNoHold, pairing.copied_hlc, pairing.may_keep()});
     }
     callbacks_->After(kPairingLookPeriod, [this, &mirrored] { FollowPairing(mirrored); });

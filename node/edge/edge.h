@@ -52,8 +52,8 @@ class Edge final : private MirrorHost {
   Edge(const EdgeOptions& options, Parts parts);
   ~Edge() override;
 
-  // Waits until it is known which prefixes have gaps, which for a new upload takes a call at the
-  // hub; but no longer than `timeout`.
+  // Waits until it is known which prefixes have gaps, and until the uploads are fetched; but no
+  // longer than `timeout`.
   void AwaitGaps(absl::Duration timeout) ABSL_LOCKS_EXCLUDED(mutex_);
   // Tells the hub that the edge stops, and waits up to `timeout` for that. Only Stop may follow.
   void Leave(absl::Duration timeout);
@@ -86,8 +86,8 @@ class Edge final : private MirrorHost {
   std::shared_ptr<Executor> executor() override { return parts_.loop; }
   std::unique_ptr<EdgeSide> OpenEdge() override { return parts_.open_side(); }
   absl::StatusOr<std::unique_ptr<MirrorSide>> OpenHub() override;
-  void SetGaps(const MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps,
-               GapCause cause) override ABSL_LOCKS_EXCLUDED(mutex_);
+  void SetGaps(const MirroredPrefix& mirrored, PrefixGaps gaps) override
+      ABSL_LOCKS_EXCLUDED(mutex_);
 
   std::vector<MirrorReport> GatherReports() const;
   void AwaitDownload(const MirroredPrefix& mirrored);
@@ -97,7 +97,8 @@ class Edge final : private MirrorHost {
 
   std::atomic<size_t> awaited_count_ = 0;
   absl::Mutex mutex_;
-  std::set<std::string> undecided_ ABSL_GUARDED_BY(mutex_);  // Prefixes whose gaps are not known.
+  std::set<std::string> undecided_
+      ABSL_GUARDED_BY(mutex_);  // The prefixes that AwaitGaps waits for.
   SteadyCondition decided_;
 
   // The rest is used in turns of the loop.

@@ -9,6 +9,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "base/error_reason.h"
+#include "gossip/marks/level.h"
 #include "node/rpc/grpc_consistency.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
@@ -143,8 +145,8 @@ void HubSide::Watch(const storage::ListRange& range, Reply<News> reply) {
   *request.mutable_range() = KeyRangeOf(range);
   request.set_keys_only(true);
   request.set_progress_interval_ms(static_cast<uint32_t>(absl::ToInt64Milliseconds(heartbeat_)));
-  auto take = [connection = connection_, token = token_, reply,
-               is_first = true](v1::WatchResponse& response) mutable {
+  auto take = [connection = connection_, token = token_, reply, is_first = true,
+               was_incomplete = false](v1::WatchResponse& response) mutable {
     if (response.cut_off() || connection->IsOutdated()) {
       reply(connection->NoteError(absl::UnavailableError(
           response.cut_off() ? "it reaches no majority of its cluster, or cannot serve"
@@ -152,10 +154,13 @@ void HubSide::Watch(const storage::ListRange& range, Reply<News> reply) {
       return false;
     }
     token->Set(response.token());
+    const bool is_incomplete = response.incomplete().cause() != v1::Incomplete::CAUSE_UNSPECIFIED;
+    // A node that lacks writes has not told all changes, whatever its clock says.
+    const uint64_t clock_ms = is_incomplete ? 0 : response.clock_ms();
     News news{.is_first = std::exchange(is_first, false),
               .fell_behind = response.fell_behind(),
-              .moment = base::HlcFromTime(
-                  absl::FromUnixMillis(static_cast<int64_t>(response.clock_ms())))};
+              .moment = base::HlcFromTime(absl::FromUnixMillis(static_cast<int64_t>(clock_ms))),
+              .is_mended = std::exchange(was_incomplete, is_incomplete) && !is_incomplete};
     for (v1::WatchResponse::Event& event : *response.mutable_events()) {
       news.changes.push_back({std::move(*event.mutable_key()), FromProto(event.version())});
     }
@@ -205,10 +210,19 @@ void HubSide::List(const storage::ListRange& range, size_t count_max, Reply<Page
   *request.mutable_range() = KeyRangeOf(range);
   request.set_detail(v1::LIST_DETAIL_KEYS);
   request.set_background(true);
+  request.set_allow_behind(true);  // Else one damaged key would hide all that follow it.
   request.set_limit(static_cast<uint32_t>(count_max));
   request.set_token(token_->Get());
   const auto page = std::make_shared<Page>();
-  const auto take = [page](v1::ListResponse& response) {
+  const auto take = [page, connection = connection_, reply](v1::ListResponse& response) {
+    const v1::Incomplete& incomplete = response.incomplete();
+    if (incomplete.cause() == v1::Incomplete::CAUSE_CATCHING_UP ||
+        incomplete.cause() == v1::Incomplete::CAUSE_MIRROR) {
+      reply(connection->NoteError(base::WithReason(absl::UnavailableError(incomplete.message()),
+                                                   gossip::kReasonNodeStale)));
+      return false;
+    }
+    page->has_missed_damage |= incomplete.cause() > v1::Incomplete::CAUSE_HELD_BACK;
     for (auto& item : *response.mutable_items())
       page->keys.push_back(std::move(*item.mutable_key()));
     page->is_last = response.next_page_token().empty();

@@ -36,9 +36,12 @@ std::string InAscii(absl::string_view text) {
 // Returns what holds the mirror up, or keeps the edge from serving its prefix; empty if nothing
 // does.
 std::string ProblemOf(const MirrorReport& report) {
-  if (report.gap_cause != GapCause::kLostRecords) return std::string(report.problem.message());
+  // A fetch that nothing holds up is no problem.
+  const bool tells_of_gap = report.gap_cause == GapCause::kLostRecords ||
+                            (report.gap_cause == GapCause::kNotFetched && !report.problem.ok());
+  if (!tells_of_gap) return std::string(report.problem.message());
   return absl::StrCat(report.problem.message(), report.problem.ok() ? "" : "; ",
-                      kLostRecordsExplanation, " (MIRROR_INCOMPLETE)");
+                      Describe(report.gap_cause), " (MIRROR_INCOMPLETE)");
 }
 
 v1::MirrorPhase ProtoOfPhase(MirrorPhase phase) {

@@ -67,7 +67,7 @@ class PrefixRoots::Watched final : private Client {
     const absl::StatusOr<CallStep> step = run_->Next(kHashedPerStep);
     spent_ += SteadyNow() - begin;
     if (step.ok() && !step->is_last) return;
-    if (step.ok()) {
+    if (step.ok() && !run_->Result().has_damage) {
       known_.root = run_->Result().digests[0];
       known_.has_expiring = known_.has_expiring || known_.root->first_end_ms != 0;
       hashed_at_ = WallNow();

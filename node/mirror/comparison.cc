@@ -30,13 +30,20 @@ void ReadRoots(const MirrorSides& sides, const storage::ListRange& range,
                then({.edge = edge.digests[0],
                      .hub = hub.digests[0],
                      .cluster_id = hub.cluster_id,
-                     .hub_has_damage = hub.has_damage});
+                     .hub_has_damage = hub.has_damage,
+                     .edge_has_damage = edge.has_damage});
              });
 }
 
 Comparison::Comparison(const MirrorSides& sides, const ComparisonOptions& options,
                        const storage::ListRange& range, const MirrorRoots& roots)
     : sides_(sides), options_(options) {
+  // No digest has a damaged key, but a list may name it. An empty edge needs all of that anyway.
+  if (roots.hub_has_damage && roots.edge.count == 0) {
+    AddListing(&sides_.hub, range);
+    return;
+  }
+  has_missed_damage_ = roots.hub_has_damage;
   Judge(range, roots.edge, roots.hub);
 }
 
@@ -74,6 +81,7 @@ void Comparison::ListSome() {
   for (; open_count_ < kListsAtOnce && !listings_.empty(); ++open_count_, listings_.pop_front()) {
     const Listing& listing = listings_.front();
     const auto take = [this, listing](MirrorSide::Page page) {
+      has_missed_damage_ |= page.has_missed_damage && listing.side == &sides_.hub;
       if (!page.is_last) {
         listings_.push_back({listing.side, {std::move(page.keys.back()), listing.range.end}});
         page.keys.pop_back();
@@ -114,6 +122,7 @@ void Comparison::Ask() {
             [](const auto& a, const auto& b) { return a.first < b.first; });
   DigestBoth(sides_, to_ask_, gossip::Level::kOne,
              [this](const RangeDigests& edge, const RangeDigests& hub) {
+               has_missed_damage_ |= hub.has_damage;
                for (size_t index = 0; index < to_ask_.size(); ++index) {
                  Judge(to_ask_[index], edge.digests[index], hub.digests[index]);
                }

@@ -29,7 +29,9 @@ struct MirrorRoots {
   RangeDigest edge;
   RangeDigest hub;
   uint64_t cluster_id = 0;  // Of the hub.
+  // As RangeDigests::has_damage.
   bool hub_has_damage = false;
+  bool edge_has_damage = false;
 };
 
 // Asks both sides, at QUORUM. An error ends the callbacks, here as in all of this folder.
@@ -50,6 +52,8 @@ class Comparison {
              const storage::ListRange& range, const MirrorRoots& roots);
 
   bool is_done() const { return listings_.empty() && to_split_.empty() && to_ask_.empty(); }
+  // Whether the hub may have keys that it has left out of its answers so far.
+  bool has_missed_damage() const { return has_missed_damage_; }
 
   // Takes at most one round trip to the hub, and hands `then` the keys that it has found. `then`
   // may destroy the comparison.
@@ -82,6 +86,7 @@ class Comparison {
   std::deque<Listing> listings_;
   std::vector<Split> to_split_;  // A stack, so that its size follows the depth.
   std::vector<storage::ListRange> to_ask_;
+  bool has_missed_damage_ = false;
 
   // Of the step under way.
   Found then_;

@@ -32,14 +32,16 @@ struct KeyRecord {
   absl::optional<base::ValueDigest> digest = {};  // Of a damaged value, if that is known.
 };
 
-// Its watch replies on the executor, and at once.
+// Its watch replies on the executor, and at once. It reads the node's own copy even if that is
+// incomplete, as only the mirror can complete it.
 class EdgeSide : public MirrorSide {
  public:
   struct Facts {
     uint64_t node_id = 0;
-    uint64_t damage_stamp = 0;  // It changes when a key is found damaged, which no watch tells of.
-    base::Hlc floor = 0;        // Tombstones up to this HLC may be gone.
-    bool wants_floor = false;   // As FloorKeeper::wants_floor.
+    uint64_t damage_stamp = 0;   // It changes when a key is found damaged, which no watch tells of.
+    base::Hlc floor = 0;         // Tombstones up to this HLC may be gone.
+    bool wants_floor = false;    // As FloorKeeper::wants_floor.
+    bool lacks_records = false;  // As ReplicaStore::lacks_records.
     absl::Duration grace = absl::InfiniteDuration();  // As ReplicaOptions::expired_grace.
   };
 

@@ -54,11 +54,12 @@ void Follower::Tick() {
   const EdgeSide::Facts facts = sides_.edge.facts();
   if (std::exchange(damage_stamp_, facts.damage_stamp) != facts.damage_stamp)
     state_.dirty.MarkIncomplete();
-  if (copier_.skipped().problem().ok()) {
+  if (Problem().ok()) {
     retry_ = {};
   } else if (retry_.Tick()) {
     retry_.Double();
     copier_.RetrySkipped();
+    LookForMissedKeys();
   }
   OnTick(facts);
   absl::optional<RangeDigest>& root = state_.progress.root;
@@ -70,10 +71,22 @@ void Follower::Tick() {
   Step();
 }
 
+void Follower::LookForMissedKeys() {
+  if (search_.has_missed_damage()) state_.dirty.MarkIncomplete();
+}
+
+absl::Status Follower::Problem() const {
+  const absl::Status skipped = copier_.skipped().problem();
+  if (!skipped.ok() || !search_.has_missed_damage()) return skipped;
+  return absl::DataLossError(
+      "the hub has damaged or lost records, which may be of this prefix; see slipctl status there");
+}
+
 void Follower::NoteProgress() {
-  const absl::Status problem = copier_.skipped().problem();
+  const absl::Status problem = Problem();
   if (!search_.has_caught_up()) return state_.Take(FellBehind{problem});
-  state_.Take(PassEnded{copier_.skipped().Gaps(state_.options.mirrored.range()), problem});
+  state_.Take(PassEnded{copier_.skipped().Gaps(state_.options.mirrored.range()), problem,
+                        search_.has_missed_damage()});
   if (!problem.ok()) return;
   state_.stage = MirrorStage::kCopying;
   OnAgreed(state_.dirty.ReachedMoment());

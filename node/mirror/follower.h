@@ -33,6 +33,8 @@ class Follower {
   void Step();
   // Looks for what no watch tells of. Call it once in each MirrorOptions::tick.
   void Tick();
+  // Compares again if damage at the hub has hidden keys.
+  void LookForMissedKeys();
 
   // Whether it waits for no answer.
   bool is_at_rest() const { return !is_writing_ && search_.is_done(); }
@@ -82,6 +84,8 @@ class Follower {
   absl::Duration pairing_age_;
 
  private:
+  // Returns why the copy may differ although nothing waits.
+  absl::Status Problem() const;
   void NoteProgress();
 
   uint64_t damage_stamp_ = sides_.edge.facts().damage_stamp;

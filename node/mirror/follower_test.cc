@@ -139,7 +139,7 @@ class FollowerTest : public testing::Test, MirrorHost, Executor {
   absl::StatusOr<std::unique_ptr<MirrorSide>> OpenHub() final {
     return std::make_unique<Hub>(this);
   }
-  void SetGaps(const MirroredPrefix&, std::vector<storage::ListRange>, GapCause) final {}
+  void SetGaps(const MirroredPrefix&, PrefixGaps) final {}
   void RunAfter(absl::Duration delay, Task task) final { tasks_.emplace(now_ + delay, task); }
 };
 

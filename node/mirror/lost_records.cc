@@ -60,8 +60,9 @@ absl::StatusOr<std::map<std::string, std::string>> MarkedPairings(Replica& repli
       if (!pairing.has_value()) continue;
       if (pairing->anchor.direction == MirrorDirection::kUpload) {
         pairing->is_suspect = true;
-        // What it has lost may be among the keys that it had fetched.
-        if (pairing->stage == MirrorStage::kFetched) pairing->stage = MirrorStage::kCopying;
+        // What it has lost may be among the keys that it had fetched. A history fetches none.
+        if (pairing->stage != MirrorStage::kFilling)
+          pairing->stage = pairing->anchor.keeps ? MirrorStage::kCopying : MirrorStage::kFetching;
       } else if (is_of_log) {
         pairing->stage = MirrorStage::kFilling;
       } else {

@@ -11,7 +11,7 @@ namespace slipstream::node {
 // For a node that has just opened its store. A record that it has lost, and that no peer can give
 // back, may uncover an older value, which an upload would put at the hub. A snapshot may have lost
 // one too. So this marks the uploads' pairings as suspect, durably, which stops them.
-// A download that may lack a key gets the stage kFilling, so the node calls none absent meanwhile.
+// A mirror that may lack a key gets the stage kFetching or kFilling, which makes its prefix a gap.
 // Errors as ReplicaList::Next and Replica::Write.
 absl::Status MarkPairingsAfterLoss(Replica& replica, absl::Time now);
 

@@ -109,8 +109,7 @@ void Mirror::Recall(const absl::StatusOr<std::vector<MaybeContent>>& read) {
     state_.progress.agreed_at = absl::FromUnixMillis(static_cast<int64_t>(pairing.agreed_at_ms));
   state_.hub_time = state_.progress.agreed_at;
   state_.stage = pairing.stage;
-  using Read = absl::StatusOr<absl::optional<Pairing>>;
-  state_.Cover(CoverageOf(mirrored().direction, read.ok() ? Read(found) : Read(read.status())));
+  read.ok() ? state_.CoverBy(read->front()) : state_.CoverBy(read.status());
   WatchEdge();
   if (mirrored().uploads()) {
     state_.keeps = pairing.anchor.keeps;
@@ -124,6 +123,15 @@ void Mirror::Recall(const absl::StatusOr<std::vector<MaybeContent>>& read) {
   }
   Tick();
   BeginRun();
+}
+
+// A member with a new disk gets it from the others, perhaps while the hub is out of reach.
+void Mirror::LookForPairing() {
+  const auto take = [this](const absl::StatusOr<std::vector<MaybeContent>>& read) {
+    if (read.ok() && read->front().has_value() && state_.coverage.is_blank())
+      state_.CoverBy(read->front());
+  };
+  edge_->Read({PairingKeyOf(mirrored().prefix)}, gossip::Level::kOne, callbacks_.OnOutcome(take));
 }
 
 void Mirror::WatchEdge() {
@@ -161,7 +169,7 @@ void Mirror::Tick() {
     // A clock that is set brings keys back or takes them away, and no watch tells of that.
     if (absl::AbsDuration(ticked_at_ - before) > state_.options.clock_skew_max) StartOver();
     if (mirrored().uploads()) edge_->FlushWatch();
-    if (!ProblemOf(state_.run).ok()) state_.Take(HubGivenUp());
+    if (state_.coverage.is_blank()) LookForPairing();
     Tick();
   });
 }
@@ -177,8 +185,6 @@ void Mirror::SetHold() {
 void Mirror::OnRunEnded(const absl::Status& status) {
   const MirrorOptions& options = state_.options;
   absl::Duration& pause = state_.progress.pause;
-  // One bad node is no hub out of reach. So a new disk tries three times, or until the next tick.
-  if (IsRefusal(status) || pause >= 2 * kFirstPause) state_.Take(HubGivenUp());
   if (status.ok() || state_.phase() == MirrorPhase::kFollowing) pause = absl::ZeroDuration();
   RunFailure failure = RunFailure::kCheap;
   if (state_.phase() == MirrorPhase::kCatchingUp) failure = RunFailure::kCostly;

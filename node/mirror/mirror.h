@@ -39,6 +39,7 @@ class Mirror {
 
  private:
   void Recall(const absl::StatusOr<std::vector<MaybeContent>>& read);
+  void LookForPairing();
   void BeginRun();
   void WatchEdge();
   void FindBacklog(const storage::ListRange& range, base::Hlc after);

@@ -21,7 +21,8 @@ namespace {
 
 // A new run compares again, and spreads the edges over the hub's nodes.
 constexpr absl::Duration kRunTimeMax = absl::Hours(24);
-// A stopped download looks again so soon after a change at the hub, which may end its stop.
+// A stopped download looks again so soon after a change at the hub, which may end its stop. So does
+// a stopped upload while damage keeps it from fetching all keys.
 constexpr absl::Duration kStoppedLookDelay = absl::Minutes(1);
 constexpr absl::Duration kSetBackMin = absl::Seconds(1);
 
@@ -76,6 +77,9 @@ void MirrorRun::WatchHub() {
     if (has_missed) state_.dirty.MarkIncomplete();
     if (has_stopped_ && !mirrored_.uploads() && (has_missed || !news.changes.empty()))
       time_left_ = std::min(time_left_, kStoppedLookDelay);
+    if (news.is_mended && follower_ != nullptr) follower_->LookForMissedKeys();
+    if (news.is_mended && has_stopped_ && mirrored_.uploads() && NeedsFetch(start_))
+      return callbacks_.End(absl::OkStatus());
     NoteNews(std::move(news), mirrored_.uploads() ? SideRole::kCopy : SideRole::kOwner, state_);
     if (std::exchange(has_begun_, true)) return Step();
     // What costs the hub least comes first.
@@ -108,6 +112,7 @@ void MirrorRun::ReadStart() {
   const Pairing own = IsPaired(start_) ? *start_.pairing : Pairing();
   state_.keeps = mirrored_.uploads() && (start_.anchor.keeps || own.anchor.keeps);
   state_.may_keep = state_.keeps;
+  if (state_.keeps) state_.Take(FoundNothingToFetch());
   // The hub's history may be long, and its root decides nothing.
   if (own.anchor.keeps && own.anchor.generation != Generation() && !own.is_suspect)
     return StartUpload();
@@ -149,10 +154,14 @@ void MirrorRun::StartUpload() {
   state_.stage = own.stage;
   state_.is_suspect = own.is_suspect;
   state_.resumed = own.resumed_hlc;
-  if (const absl::Status verdict = CheckStart(start_); !verdict.ok() || NeedsFetch(start_))
-    return StartStopped(verdict);
+  if (const absl::Status verdict = CheckStart(start_); !verdict.ok()) return StartStopped(verdict);
   state_.is_suspect = false;
   if (state_.stage == MirrorStage::kFetched) state_.stage = MirrorStage::kCopying;
+  if (!IsPaired(start_) && !state_.keeps) {
+    // That a hub with damage is empty or equal proves nothing. The stage keeps the gap open.
+    if (start_.roots.hub_has_damage) state_.stage = MirrorStage::kFilling;
+    start_.roots.hub_has_damage ? state_.Take(FillBegan()) : state_.Take(FoundNothingToFetch());
+  }
   if (!IsPaired(start_) && start_.roots.edge.count == 0) state_.progress.agreed_at.reset();
   const auto follow = [this] { Notes(&state_, &fence_).Clear(sides_, [this] { Follow(); }); };
   const Generation generation = own.anchor.generation;
@@ -170,7 +179,7 @@ void MirrorRun::StartStopped(const absl::Status& why) {
   state_.needs_proof = true;  // Another disk may have sent puts.
   const auto go_on = [this, why] {
     if (state_.resume.has_value()) return ResumeUpload();
-    NeedsFetch(start_) ? Fetch() : Stop(why);
+    NeedsFetch(start_) ? Fetch(why) : Stop(why);
   };
   if (!IsPaired(start_) || !HasHubGoneBack(start_)) return go_on();
   // That such a hub lacks a key proves no delete. A resume would hide that it has gone back.
@@ -205,21 +214,39 @@ void MirrorRun::Follow() {
 
 // It takes no generation, as another disk may be the right one. The mark stays too: what the hub
 // has not had must go on looking so.
-void MirrorRun::Fetch() {
+void MirrorRun::Fetch(const absl::Status& why) {
+  if (state_.has_fetched_part && start_.roots.hub_has_damage) {
+    time_left_ = std::min(time_left_, kStoppedLookDelay);
+    return Stop(why);
+  }
   state_.keeps ? state_.Take(MergeBegan()) : state_.Take(FillBegan());
   state_.stage = FetchStageOf(start_);
   // Else its new pairing would pass for that of the first uploader.
   if (!IsPaired(start_)) state_.is_suspect = state_.stage != MirrorStage::kFilling;
   const Generation own = IsPaired(start_) ? start_.pairing->anchor.generation : Generation();
-  const auto end = [this, own] {
-    state_.stage = MirrorStage::kFetched;
-    fence_.PairWith(own, [this] {
-      state_.Take(PassEnded{errand_->copier().skipped().Gaps(mirrored_.range())});
-      callbacks_.End(absl::OkStatus());
-    });
-  };
+  const auto end = [this, own, why] { EndFetch(own, why); };
   fence_.PairWith(own,
                   [this, end] { errand_.emplace(Way::kFetch, &state_, sides_, &fence_, end); });
+}
+
+// A fetch that has left gaps keeps its stage, so that they outlast a restart.
+void MirrorRun::EndFetch(const Generation& own, const absl::Status& why) {
+  const SkippedKeys& skipped = errand_->copier().skipped();
+  const PassEnded pass{.gaps = skipped.Gaps(mirrored_.range()),
+                       .has_missed_damage = errand_->search().has_missed_damage()};
+  state_.has_fetched_part = pass.has_missed_damage || !pass.gaps.empty();
+  if (state_.has_fetched_part) {
+    if (pass.has_missed_damage || absl::IsDataLoss(skipped.problem()))
+      time_left_ = std::min(time_left_, kStoppedLookDelay);
+    start_.pairing = fence_.pairing();
+    state_.Take(pass);
+    return Stop(why);
+  }
+  state_.stage = MirrorStage::kFetched;
+  fence_.PairWith(own, [this] {
+    state_.Take(PassEnded());
+    callbacks_.End(absl::OkStatus());
+  });
 }
 
 // The new generation stops every other disk. This one stores it last, so that a crash before then

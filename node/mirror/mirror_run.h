@@ -45,7 +45,8 @@ class MirrorRun {
   void StartStopped(const absl::Status& why);
   void Stop(const absl::Status& why);
   void Follow();
-  void Fetch();
+  void Fetch(const absl::Status& why);
+  void EndFetch(const Generation& own, const absl::Status& why);
   void ResumeUpload();
   void EndMerge();
   void GiveUpResume(const absl::Status& why);

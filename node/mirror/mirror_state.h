@@ -62,11 +62,15 @@ class MirrorHost {
   virtual std::unique_ptr<EdgeSide> OpenEdge() = 0;
   // Picks a node of the hub: another one, if a watch at the last one has ended.
   virtual absl::StatusOr<std::unique_ptr<MirrorSide>> OpenHub() = 0;
-  // As Gaps::Set. The first call comes when the mirror has read its pairing. An upload without one
-  // first tries to reach the hub.
-  virtual void SetGaps(const MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps,
-                       GapCause cause) = 0;
+  // As Gaps::Set. The first call comes when the mirror has read its pairing. Until then
+  // they are GapsAtStart.
+  virtual void SetGaps(const MirroredPrefix& mirrored, PrefixGaps gaps) = 0;
 };
+
+// Returns the gaps of an edge that has yet to read its pairing.
+PrefixGaps GapsAtStart(const MirroredPrefix& mirrored);
+// Returns those that `stored`, the value of the pairing's key, stands for.
+PrefixGaps GapsByPairing(const MirroredPrefix& mirrored, const MaybeContent& stored);
 
 // An operator's order, until it is carried out or given up.
 struct ResumeOrder {
@@ -114,7 +118,7 @@ struct MirrorReport : MirrorProgress {
   bool keeps = false;
   MirrorPhase phase = MirrorPhase::kConnecting;
   absl::Status problem = {};
-  GapCause gap_cause = GapCause::kNotCopied;  // kLostRecords only while that gap lasts.
+  GapCause gap_cause = GapCause::kNotCopied;  // Another only while all of the prefix is a gap.
   uint64_t stop_id = 0;
   MergeQuestions questions = {};
   uint64_t waiting_count = 0;
@@ -127,13 +131,11 @@ struct MirrorReport : MirrorProgress {
 struct MirrorState {
   // These two alone change `run` and `coverage`. They tell the host if the gaps are new.
   void Take(const RunEvent& event);
-  void Cover(Coverage next);
+  void CoverBy(const absl::StatusOr<MaybeContent>& stored_pairing);
   // As that of `progress`, but no later than `hub_time`.
   uint64_t agreed_at_ms() const;
   MirrorPhase phase() const { return PhaseOf(run); }
-  GapCause gap_cause() const {
-    return coverage.kind == Coverage::Kind::kLost ? GapCause::kLostRecords : GapCause::kNotCopied;
-  }
+  GapCause gap_cause() const;
 
   const MirrorOptions options;
   MirrorHost& host;
@@ -158,6 +160,8 @@ struct MirrorState {
   base::Hlc resumed = 0;
   absl::optional<Generation> confirmed = {};  // The hub has had it, which may not be stored yet.
   base::Hlc last_written = 0;                 // Of the keys that the watch has told of.
+  base::Hlc own_after = 0;        // As in PrefixGaps, by the pairing that it began with.
+  bool has_fetched_part = false;  // A fetch has ended, but has not brought all keys.
   // A put may have reached a hub node, or be on its way there, without the mirror's knowledge.
   bool needs_proof = true;
   // Since its last generation, the edge may have made a write that the watch has not told of.

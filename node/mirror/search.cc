@@ -19,7 +19,6 @@ Search::Search(MirrorState* state, const MirrorSides& sides, DirtySet* dirty,
 
 void Search::Compare(const MirrorRoots& roots) {
   const storage::ListRange range = state_.options.mirrored.range();
-  has_missed_damage_ = roots.hub_has_damage;
   due_ = dirty_.DueKeys();
   comparison_.emplace(sides_, state_.options.comparison, range, roots);
   AddDamagedKeys();
@@ -94,6 +93,7 @@ void Search::AddDamagedKeys() {
 
 void Search::EndStep() {
   if (comparison_.has_value() && comparison_->is_done()) {
+    has_missed_damage_ = comparison_->has_missed_damage();
     comparison_.reset();
     due_.clear();
   }

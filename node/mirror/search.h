@@ -33,7 +33,7 @@ class Search {
   bool is_done() const;
   // Whether all that it has found has left the set too.
   bool has_caught_up() const;
-  // Whether the last comparison has left out a damaged key of the hub.
+  // As that of the last comparison that has ended.
   bool has_missed_damage() const { return has_missed_damage_; }
 
  private:

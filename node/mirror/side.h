@@ -55,11 +55,13 @@ class MirrorSide {
     bool fell_behind = false;  // Changes were missed, and the watch has ended.
     // All changes up to this moment of the side's clock have been told; 0: it does not say.
     base::Hlc moment = 0;
+    bool is_mended = false;  // The hub node was behind or incomplete, and is so no more.
   };
 
   struct Page {
     std::vector<std::string> keys;
-    bool is_last = false;  // Else it is full.
+    bool is_last = false;            // Else it is full.
+    bool has_missed_damage = false;  // Keys may be left out, as their records are damaged or lost.
   };
 
   // Writes of which all or none take place.
@@ -84,9 +86,10 @@ class MirrorSide {
   virtual void Watch(const storage::ListRange& range, Reply<News> reply) = 0;
   virtual void Digest(std::vector<storage::ListRange> ranges, gossip::Level level,
                       Reply<RangeDigests> reply) = 0;
-  // Lists the first live keys.
+  // Lists the first live keys. UNAVAILABLE (NODE_STALE) if the node is behind.
   virtual void List(const storage::ListRange& range, size_t count_max, Reply<Page> reply) = 0;
   // Reads as many of `keys`, from the front, as an answer holds: one at least, and one at SERIAL.
+  // DATA_LOSS if one is damaged, or at a hub may be among records that it lacks.
   virtual void Read(std::vector<std::string> keys, gossip::Level level,
                     Reply<std::vector<MaybeContent>> reply) = 0;
   virtual void Write(Batch batch, Reply<Written> reply) = 0;

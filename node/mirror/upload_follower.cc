@@ -32,7 +32,7 @@ void UploadFollower::OnAgreed(base::Hlc reached) {
   // Whatever was collected has been pruned by now.
   state_.copied = std::max(state_.copied, sides_.edge.facts().floor);
   if (proof_ == Proof::kSearching) {
-    state_.needs_proof = search_.has_missed_damage();
+    state_.needs_proof = false;
     proof_ = Proof::kFenced;
   }
   // The floor stays below what is stored. Else the next start would take tombstones for lost.

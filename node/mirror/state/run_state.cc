@@ -1,5 +1,7 @@
 #include "node/mirror/state/run_state.h"
 
+#include <algorithm>
+#include <cstddef>
 #include <variant>
 #include <vector>
 
@@ -8,6 +10,23 @@
 #include "absl/types/optional.h"
 
 namespace slipstream::node {
+namespace {
+
+// Beyond so many gaps that no pass could close, the whole prefix is one.
+constexpr size_t kLastingGapsMax = 100;
+
+// A pass that has missed keys closes no gap.
+Coverage Widened(Coverage coverage, const std::vector<storage::ListRange>& gaps) {
+  if (coverage.kind != Coverage::Kind::kFilled) return coverage;
+  for (const storage::ListRange& gap : gaps) {
+    if (std::ranges::contains(coverage.skipped, gap)) continue;
+    if (coverage.skipped.size() >= kLastingGapsMax) return {Coverage::Kind::kUnfilled};
+    coverage.skipped.push_back(gap);
+  }
+  return coverage;
+}
+
+}  // namespace
 
 RunState Next(const RunState& state, const RunEvent& event) {
   if (const auto* const ended = std::get_if<RunEnded>(&event)) {
@@ -30,27 +49,30 @@ RunState Next(const RunState& state, const RunEvent& event) {
 
 Coverage Next(const Coverage& coverage, const RunEvent& event) {
   using Kind = Coverage::Kind;
-  if (const auto* const pass = std::get_if<PassEnded>(&event)) return {Kind::kFilled, pass->gaps};
+  if (const auto* const pass = std::get_if<PassEnded>(&event)) {
+    if (pass->has_missed_damage) return Widened(coverage, pass->gaps);
+    return {Kind::kFilled, pass->gaps};
+  }
+  if (std::holds_alternative<FoundNothingToFetch>(event)) return {Kind::kFilled};
   if (std::holds_alternative<FillBegan>(event) || std::holds_alternative<FoundEmptyCopy>(event))
     return {coverage.kind == Kind::kLost ? Kind::kLost : Kind::kUnfilled};
-  // One bad node is no hub out of reach, so the end of a run decides nothing.
-  if (coverage.kind == Kind::kUndecided && !std::holds_alternative<RunEnded>(event))
-    return {Kind::kFilled};
   return coverage;
 }
 
 Coverage CoverageOf(MirrorDirection direction,
                     const absl::StatusOr<absl::optional<Pairing>>& pairing) {
   using Kind = Coverage::Kind;
+  if (absl::IsDataLoss(pairing.status())) return {Kind::kLost};
   const absl::optional<Pairing> found = pairing.value_or(absl::nullopt);
-  const MirrorStage stage = found.value_or(Pairing()).stage;
+  if (!found.has_value()) return {Kind::kBlank};
+  const MirrorStage stage = found->stage;
   const bool fills = stage == MirrorStage::kFilling || stage == MirrorStage::kFetching;
   if (direction == MirrorDirection::kUpload) {
-    if (!found.has_value()) return {Kind::kUndecided};
+    if (found->anchor.direction != direction) return {Kind::kBlank};
     return {fills ? Kind::kUnfilled : Kind::kFilled};
   }
-  if (fills || absl::IsDataLoss(pairing.status())) return {Kind::kLost};
-  return {found.has_value() && found->agreed_at_ms != 0 ? Kind::kFilled : Kind::kUnfilled};
+  if (fills) return {Kind::kLost};
+  return {found->agreed_at_ms != 0 ? Kind::kFilled : Kind::kUnfilled};
 }
 
 MirrorPhase PhaseOf(const RunState& state) {
@@ -68,9 +90,7 @@ absl::Status ProblemOf(const RunState& state) {
   return absl::OkStatus();
 }
 
-absl::optional<std::vector<storage::ListRange>> GapsOf(const Coverage& coverage,
-                                                       const storage::ListRange& whole) {
-  if (coverage.kind == Coverage::Kind::kUndecided) return absl::nullopt;
+std::vector<storage::ListRange> GapsOf(const Coverage& coverage, const storage::ListRange& whole) {
   return coverage.kind == Coverage::Kind::kFilled ? coverage.skipped : std::vector{whole};
 }
 

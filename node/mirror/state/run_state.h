@@ -37,9 +37,8 @@ using RunState = std::variant<Connecting, Filling, Merging, Following, Stopped>;
 struct RunEnded {
   absl::Status status = {};
 };
-struct HubGivenUp {
-};  // An upload without a pairing waits no longer to hear whether the hub has keys.
-struct FoundEmptyCopy {};  // A download has neither a key nor a pairing with this hub.
+struct FoundNothingToFetch {};  // The hub keeps an upload's history, or has no key that it lacks.
+struct FoundEmptyCopy {};       // A download has neither a key nor a pairing with this hub.
 struct StopFound {
   absl::Status why = {};
   uint64_t stop_id = 0;
@@ -55,20 +54,23 @@ struct FellBehind {
 struct PassEnded {
   std::vector<storage::ListRange> gaps = {};  // Of the keys that it has skipped.
   absl::Status problem = {};
+  bool has_missed_damage = false;  // The hub may have further keys, which it could not name.
 };
-using RunEvent = std::variant<RunEnded, HubGivenUp, FoundEmptyCopy, StopFound, OrderTaken,
+using RunEvent = std::variant<RunEnded, FoundNothingToFetch, FoundEmptyCopy, StopFound, OrderTaken,
                               FillBegan, MergeBegan, FollowBegan, FellBehind, PassEnded>;
 
 // How much of its prefix an edge can answer for. It outlasts the runs.
 struct Coverage {
   enum class Kind {
-    kUndecided,  // It has yet to read its pairing, or to ask the hub.
+    kBlank,  // It has found no pairing. Neither time nor a call at the hub ends that.
     kUnfilled,
-    kLost,  // A download has lost records, and cannot name their keys.
+    kLost,  // It has lost its pairing, or as a download records whose keys it cannot name.
     kFilled,
   };
 
-  Kind kind = Kind::kUndecided;
+  bool is_blank() const { return kind == Kind::kBlank; }
+
+  Kind kind = Kind::kBlank;
   std::vector<storage::ListRange> skipped = {};  // What is missing although it is filled.
 };
 
@@ -86,9 +88,8 @@ Coverage CoverageOf(MirrorDirection direction,
 
 MirrorPhase PhaseOf(const RunState& state);
 absl::Status ProblemOf(const RunState& state);
-// Returns the parts of `whole` in which the edge must call no key absent; none while undecided.
-absl::optional<std::vector<storage::ListRange>> GapsOf(const Coverage& coverage,
-                                                       const storage::ListRange& whole);
+// Returns the parts of `whole` in which the edge must call no key absent.
+std::vector<storage::ListRange> GapsOf(const Coverage& coverage, const storage::ListRange& whole);
 
 }  // namespace slipstream::node
 

@@ -1,5 +1,6 @@
 #include "node/mirror/state/run_state.h"
 
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -25,7 +26,7 @@ struct After {
     }
   }
 
-  absl::optional<Ranges> gaps() const { return GapsOf(coverage, Whole()); }
+  Ranges gaps() const { return GapsOf(coverage, Whole()); }
 
   RunState run;
   Coverage coverage;
@@ -40,7 +41,7 @@ TEST(RunStateTest, AFollowerHasCaughtUpOnlyWhileItsLastPassHasEnded) {
 }
 
 TEST(RunStateTest, TheEndOfAFillIsNoAgreement) {
-  const After filled(Kind::kUndecided, {FillBegan(), PassEnded()});
+  const After filled(Kind::kBlank, {FillBegan(), PassEnded()});
   EXPECT_EQ(PhaseOf(filled.run), MirrorPhase::kCatchingUp);
   EXPECT_EQ(filled.gaps(), Ranges());
 }
@@ -67,15 +68,32 @@ TEST(RunStateTest, AnOrderOrANewVerdictEndsAStop) {
   }
 }
 
-TEST(RunStateTest, ANewUploadDecidesNothingBeforeItHasAskedOrGivenUp) {
-  EXPECT_EQ(After(Kind::kUndecided, {RunEnded()}).gaps(), absl::nullopt);
-  EXPECT_EQ(After(Kind::kUndecided, {HubGivenUp()}).gaps(), Ranges());
-  EXPECT_EQ(After(Kind::kUndecided, {FollowBegan()}).gaps(), Ranges());
+TEST(RunStateTest, APrefixIsBlankUntilItIsFetchedOrTheHubHasNothingToFetch) {
+  const std::vector<RunEvent> meetings = {RunEnded(),   StopFound(),   OrderTaken(),
+                                          MergeBegan(), FollowBegan(), FellBehind()};
+  EXPECT_EQ(After(Kind::kBlank, meetings).gaps(), Ranges{Whole()});
+  EXPECT_EQ(After(Kind::kBlank, {FoundNothingToFetch()}).gaps(), Ranges());
+  EXPECT_EQ(After(Kind::kBlank, {PassEnded()}).gaps(), Ranges());
+}
+
+TEST(RunStateTest, APassThatHasMissedDamageClosesNoGap) {
+  const PassEnded missed{.gaps = {{"p/c", "p/d"}}, .has_missed_damage = true};
+  for (const Kind kind : {Kind::kBlank, Kind::kUnfilled, Kind::kLost})
+    EXPECT_EQ(After(kind, {missed}).gaps(), Ranges{Whole()});
+  const PassEnded whole{.gaps = {{"p/a", "p/b"}}};
+  EXPECT_EQ(After(Kind::kBlank, {whole, missed, missed}).gaps(),
+            (Ranges{whole.gaps[0], missed.gaps[0]}));
+}
+
+TEST(RunStateTest, GapsThatNoPassClosesBecomeOneBeforeTheyOutgrowMemory) {
+  std::vector<RunEvent> passes;
+  for (std::string key = "p/"; passes.size() < 1000; key += 'a')
+    passes.push_back(PassEnded{.gaps = {{key, key + '\0'}}, .has_missed_damage = true});
+  EXPECT_EQ(After(Kind::kFilled, passes).gaps(), Ranges{Whole()});
 }
 
 TEST(RunStateTest, AFillIsAGapUntilAPassHasEnded) {
-  EXPECT_EQ(After(Kind::kFilled, {FillBegan(), RunEnded(), HubGivenUp(), StopFound()}).gaps(),
-            Ranges{Whole()});
+  EXPECT_EQ(After(Kind::kFilled, {FillBegan(), RunEnded(), StopFound()}).gaps(), Ranges{Whole()});
   const Ranges skipped = {{"p/a", "p/b"}};
   EXPECT_EQ(
       After(Kind::kUnfilled, {FollowBegan(), PassEnded{skipped}, FellBehind(), RunEnded()}).gaps(),
@@ -87,14 +105,19 @@ TEST(RunStateTest, AProcessBeginsWithWhatItsPairingSays) {
   const auto kind_of = [](MirrorDirection direction, absl::optional<Pairing> pairing) {
     return CoverageOf(direction, pairing).kind;
   };
-  EXPECT_EQ(kind_of(kDownload, absl::nullopt), Kind::kUnfilled);
+  EXPECT_EQ(kind_of(kDownload, absl::nullopt), Kind::kBlank);
   EXPECT_EQ(kind_of(kDownload, Pairing{.anchor = {}, .agreed_at_ms = 1}), Kind::kFilled);
   EXPECT_EQ(kind_of(kDownload, Pairing{.anchor = {}, .stage = MirrorStage::kFilling}), Kind::kLost);
   EXPECT_EQ(CoverageOf(kDownload, absl::DataLossError("damaged")).kind, Kind::kLost);
-  EXPECT_EQ(kind_of(kUpload, absl::nullopt), Kind::kUndecided);
-  EXPECT_EQ(kind_of(kUpload, Pairing{.anchor = {}, .stage = MirrorStage::kFetching}),
+  const Anchor upload{.direction = kUpload};
+  EXPECT_EQ(kind_of(kUpload, absl::nullopt), Kind::kBlank);
+  EXPECT_EQ(kind_of(kUpload, Pairing{.anchor = {.direction = kDownload}}), Kind::kBlank);
+  EXPECT_EQ(CoverageOf(kUpload, absl::DataLossError("damaged")).kind, Kind::kLost);
+  EXPECT_EQ(kind_of(kUpload, Pairing{.anchor = upload}), Kind::kFilled);
+  EXPECT_EQ(kind_of(kUpload, Pairing{.anchor = upload, .stage = MirrorStage::kFetching}),
             Kind::kUnfilled);
-  EXPECT_EQ(kind_of(kUpload, Pairing{.anchor = {}, .stage = MirrorStage::kFetched}), Kind::kFilled);
+  EXPECT_EQ(kind_of(kUpload, Pairing{.anchor = upload, .stage = MirrorStage::kFetched}),
+            Kind::kFilled);
 }
 
 }  // namespace

@@ -155,7 +155,7 @@ std::unique_ptr<node::LocalSide> HubWay::OpenSide(NodeHost* node) const {
 EdgeHost::EdgeHost(NodeHost* node, HubWay* hub, const std::vector<node::MirrorOptions>& options)
     : node_(*node), hub_(*hub) {
   for (const node::MirrorOptions& each : options) {
-    gaps_.Set(each.mirrored.prefix, {each.mirrored.range()});
+    gaps_.Set(each.mirrored.prefix, node::GapsAtStart(each.mirrored));
     mirrors_.push_back(std::make_unique<node::Mirror>(each, this, hub_.rng.Fork()));
   }
 }
@@ -182,10 +182,9 @@ absl::StatusOr<std::unique_ptr<node::MirrorSide>> EdgeHost::OpenHub() {
   return std::make_unique<LinkedSide>(std::make_shared<HubLink>(&hub_, node_.index(), node));
 }
 
-void EdgeHost::SetGaps(const node::MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps,
-                       node::GapCause cause) {
-  node_.Record("gaps", gaps.size(), 0, mirrored.prefix);
-  gaps_.Set(mirrored.prefix, std::move(gaps), cause);
+void EdgeHost::SetGaps(const node::MirroredPrefix& mirrored, node::PrefixGaps gaps) {
+  node_.Record("gaps", gaps.ranges.size(), 0, mirrored.prefix);
+  gaps_.Set(mirrored.prefix, std::move(gaps));
   hub_.on_gaps(node_.index());
 }
 

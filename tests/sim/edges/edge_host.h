@@ -65,8 +65,7 @@ class EdgeHost final : public node::MirrorHost {
   std::shared_ptr<node::Executor> executor() override;
   std::unique_ptr<node::EdgeSide> OpenEdge() override { return hub_.OpenSide(&node_); }
   absl::StatusOr<std::unique_ptr<node::MirrorSide>> OpenHub() override;
-  void SetGaps(const node::MirroredPrefix& mirrored, std::vector<storage::ListRange> gaps,
-               node::GapCause cause) override;
+  void SetGaps(const node::MirroredPrefix& mirrored, node::PrefixGaps gaps) override;
 
  private:
   NodeHost& node_;

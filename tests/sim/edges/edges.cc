@@ -342,6 +342,7 @@ class EdgesRun final : Shop {
     hosts_[kUploader]->Record("mishap", index, 0);
     (this->*kMishaps[index])();
     Settle();
+    to_fill_.clear();
   }
 
   void PutFirstKey(size_t edge) { Put(*hosts_[edge], kFirstUp, {absl::StrCat(++write_count_)}); }
@@ -401,8 +402,15 @@ class EdgesRun final : Shop {
     } else {
       way_.refusal_counts[kUploader] = 2;  // One for each of its mirrors.
     }
-    emptied_at_ = world_.scheduler.now();
+    if (write_count_ % 2 == 0) way_.cut_off.insert(kUploader);
     StartFrom(*hosts_[kUploader], std::make_unique<storage::MemoryFileSystem>());
+    if (way_.cut_off.contains(kUploader)) {
+      RunFor(kAmpleTime);
+      hosts_[kUploader]->Crash(Death::kKill);
+      hosts_[kUploader]->Start();
+      RunFor(kAmpleTime);
+      way_.cut_off.clear();
+    }
     RunFor(kAmpleTime);
     StartAll();
     to_fill_.clear();
@@ -420,6 +428,7 @@ class EdgesRun final : Shop {
     edge.Start();
     NoteDamage();
     FlipRecord(edge, key, lasting.at(key).value);
+    if (!setting_.keeps) to_fill_ = {{key, lasting.at(key)}};
     if (rng_.OneIn(2)) edge.Crash(Death::kKill);
     edge.Start();
     edge.Record("damage", edge.replica().Get(key, edge.Now()).ok(), 0, key);
@@ -480,13 +489,8 @@ class EdgesRun final : Shop {
     if (edge.Denies(kLastingDown))
       Report("mirror gap", absl::StrCat("node ", index, " denies ", kLastingDown));
     for (const auto& [key, content] : to_fill_) {
-      if (index != kUploader || !edge.Denies(key)) continue;
-      // It gives up on a hub that it cannot reach, but not at the first try.
-      const bool has_tried = world_.scheduler.now() - emptied_at_ >= options_.tick();
-      if (!has_tried || UploadAt(index).Report().problem.ok())
-        Report("mirror gap", "a new disk denies " + key);
-      to_fill_.clear();
-      return;
+      if (index == kUploader && edge.Denies(key))
+        return Report("mirror gap", "a disk that is new or damaged denies " + key);
     }
   }
 
@@ -554,8 +558,7 @@ class EdgesRun final : Shop {
   std::unique_ptr<storage::MemoryFileSystem> hub_backup_;
   uint64_t write_count_ = 0;
   uint64_t fault_count_ = 0;
-  Content to_fill_;  // What an empty disk must not deny.
-  absl::Time emptied_at_;
+  Content to_fill_;  // What the uploader must not deny.
   bool has_damage_ = false;
 };
 

@@ -38,7 +38,7 @@ class TillAccident {
         till_(
             &edge_, &parts_.write_count,
             [this](const storage::Mutation& write) { return shop_.Write(edge_, write); },
-            [this](const std::string& key) { return shop_.MayRead(key); }) {
+            [this](const std::string& key) { return AllowsBehind() || shop_.MayRead(key); }) {
     if (blow_ == Blow::kLostRecordAndOldHub && parts_.setting.hub_count != 1)
       blow_ = Blow::kLostRecord;
   }
@@ -69,6 +69,9 @@ class TillAccident {
   }
 
  private:
+  // A shop that is cut off sells from whatever its disk has. No sale may be lost even so.
+  bool AllowsBehind() const { return parts_.way.cut_off.contains(kUploader); }
+
   void Work() {
     for (int left = 3; left > 0; --left) till_.Sell();
     // A key that differed at the fetch may be a false conflict, and a hub
