@@ -313,6 +313,7 @@ absl::Status Server::Listen() {
 }
 
 void Server::StartMirrors(uint64_t seed) {
+  if (!options_.edge.hub.empty()) LeaveLossToDownloads(*replica_, options_.edge.prefixes, gaps_);
   // Without its key index, the edge tells of the hosts that report anew. Its status says why.
   fleet_->hosts().Recall().IgnoreError();
   edge_ = std::make_unique<LocalEdge>(options_.edge, service_, &gaps_, &fleet_->hosts(),

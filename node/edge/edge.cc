@@ -37,10 +37,10 @@ absl::Status WhyNotCompared(const EdgeOptions& options, absl::string_view prefix
   return NoMirrorError(prefix);
 }
 
-// No root has a damaged key, so equal ones prove nothing beside such a key.
-absl::Status CheckEvidence(const MirrorRoots& roots) {
-  if (roots.edge != roots.hub || !(roots.hub_has_damage || roots.edge_has_damage))
-    return absl::OkStatus();
+// No root has a damaged key, so equal ones do not prove that the copy has it.
+absl::Status CheckEvidence(const MirrorRoots& roots, MirrorDirection direction) {
+  const bool may_be_unsent = direction == MirrorDirection::kUpload && roots.edge_has_damage;
+  if (roots.edge != roots.hub || !(roots.hub_has_damage || may_be_unsent)) return absl::OkStatus();
   return absl::UnavailableError(
       absl::StrCat(roots.hub_has_damage ? "the hub" : "this edge",
                    " has damaged or lost records, which may be of this prefix"));
@@ -191,9 +191,9 @@ void Edge::Compare(const std::string& prefix, absl::Duration timeout,
       proof.callbacks->End(absl::UnavailableError("the hub does not answer in time"));
     });
     ReadRoots({*proof.edge, *proof.hub, *proof.callbacks}, storage::RangeOfPrefix(prefix),
-              [&proof](const MirrorRoots& roots) {
+              [&proof, direction = (*mirror)->mirrored().direction](const MirrorRoots& roots) {
                 proof.roots = roots;
-                proof.callbacks->End(CheckEvidence(roots));
+                proof.callbacks->End(CheckEvidence(roots, direction));
               });
   });
 }

@@ -9,8 +9,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
-#include "base/error_reason.h"
-#include "gossip/marks/level.h"
 #include "node/rpc/grpc_consistency.h"
 #include "node/rpc/grpc_deadline.h"
 #include "node/rpc/grpc_status.h"
@@ -216,13 +214,12 @@ void HubSide::List(const storage::ListRange& range, size_t count_max, Reply<Page
   const auto page = std::make_shared<Page>();
   const auto take = [page, connection = connection_, reply](v1::ListResponse& response) {
     const v1::Incomplete& incomplete = response.incomplete();
-    if (incomplete.cause() == v1::Incomplete::CAUSE_CATCHING_UP ||
-        incomplete.cause() == v1::Incomplete::CAUSE_MIRROR) {
-      reply(connection->NoteError(base::WithReason(absl::UnavailableError(incomplete.message()),
-                                                   gossip::kReasonNodeStale)));
+    const bool has_damage = incomplete.cause() == v1::Incomplete::CAUSE_DAMAGE;
+    if (incomplete.cause() != v1::Incomplete::CAUSE_UNSPECIFIED && !has_damage) {
+      reply(connection->NoteError(absl::UnavailableError(incomplete.message())));
       return false;
     }
-    page->has_missed_damage |= incomplete.cause() > v1::Incomplete::CAUSE_HELD_BACK;
+    page->has_missed_damage |= has_damage;
     for (auto& item : *response.mutable_items())
       page->keys.push_back(std::move(*item.mutable_key()));
     page->is_last = response.next_page_token().empty();

@@ -25,13 +25,15 @@ void LocalEdge::Stop() {
 
 Edge::Parts LocalEdge::MakeParts(Gaps* gaps, const HostReports* hosts, uint64_t seed) {
   const std::shared_ptr<const Service> shared(&service_, [this](auto) { released_.Notify(); });
-  return {.name = service_.replica->options().name,
-          .loop = loop_,
-          .open_side = [this, shared] { return std::make_unique<LocalSide>(shared, loop_); },
-          .seed = seed,
-          .gaps = gaps,
-          .describe = std::bind_front(&LocalEdge::Describe, this),
-          .list_hosts = std::bind_front(&HostReports::Own, hosts)};
+  return {
+      .name = service_.replica->options().name,
+      .loop = loop_,
+      .open_side =
+          [this, shared] { return std::make_unique<LocalSide>(shared, loop_, Behind::kAllowed); },
+      .seed = seed,
+      .gaps = gaps,
+      .describe = std::bind_front(&LocalEdge::Describe, this),
+      .list_hosts = std::bind_front(&HostReports::Own, hosts)};
 }
 
 void LocalEdge::Describe(v1::EdgeReport& report) const {

@@ -185,8 +185,8 @@ void Copier::MeasureHubThen(Executor::Task then) {
 void Copier::Plan(absl::Time now) {
   // The floor is read after the keys, as it may have risen meanwhile.
   const EdgeSide::Facts facts = sides_.edge.facts();
-  const bool prunes = !facts.lacks_records &&
-                      (state_.stage == MirrorStage::kPruning || facts.floor > state_.copied);
+  const bool prunes = state_.stage == MirrorStage::kPruning ||
+                      (!facts.lacks_records && facts.floor > state_.copied);
   const PlanTerms terms{.way = way_,
                         .now = now,
                         .clock_skew_max = state_.options.clock_skew_max,

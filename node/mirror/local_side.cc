@@ -161,12 +161,14 @@ void LocalSide::List(const storage::ListRange& range, size_t count_max, Reply<Pa
     const ListBounds bounds{.items_max = count_max - page.keys.size(),
                             .visited_max = kLocalStepEntries};
     SLIP_ASSIGN_OR_RETURN(ListPage part, own.work.list.Next(bounds));
+    page.has_missed_damage = own.work.list.shortfall() == Shortfall::kDamage;
+    if (!page.has_missed_damage) SLIP_RETURN_IF_ERROR(RefusalOf(own.work.list.shortfall()));
     for (ListItem& item : part.items) page.keys.push_back(std::move(item.key));
     page.is_last = part.is_last;
     return page.is_last || page.keys.size() == count_max ? absl::make_optional(std::move(page))
                                                          : absl::nullopt;
   };
-  Listed listed{{service_.get(), {.range = range, .detail = ListDetail::kKeys}}};
+  Listed listed{{service_.get(), {.range = range, .detail = ListDetail::kKeys}, Behind::kAllowed}};
   TakeLocalSteps(std::make_shared<Call>(service_, is_gone_, gossip::Level::kOne, std::move(listed)),
                  step, reply);
 }
@@ -175,6 +177,7 @@ void LocalSide::Read(std::vector<std::string> keys, gossip::Level level,
                      Reply<std::vector<MaybeContent>> reply) {
   const auto call = std::make_shared<LocalCall<std::vector<std::string>>>(service_, is_gone_, level,
                                                                           std::move(keys));
+  call->consistency.set_allows_behind(behind_ == Behind::kAllowed);
   if (level == gossip::Level::kSerial) {
     return ServeGet(
         call->consistency, call->work[0], [call, reply](absl::StatusOr<storage::ReadResult> read) {
@@ -193,6 +196,7 @@ void LocalSide::Read(std::vector<std::string> keys, gossip::Level level,
 void LocalSide::Write(Batch batch, Reply<Written> reply) {
   const gossip::Level level = batch.level;
   const auto call = std::make_shared<LocalCall<Batch>>(service_, is_gone_, level, std::move(batch));
+  call->consistency.set_allows_behind(behind_ == Behind::kAllowed);
   if (const absl::Status read = call->consistency.SetToken(call->work.token); !read.ok())
     return reply(read);
   using Is = storage::Precondition::Kind;
@@ -230,7 +234,7 @@ void LocalSide::ReadRecords(std::vector<std::string> keys, Reply<std::vector<Key
   };
   using Call = LocalCall<Reading>;
   const auto step = [](Call& own) -> absl::StatusOr<absl::optional<Records>> {
-    const ReadView view = own.consistency.service().Read();
+    const ReadView view = own.consistency.Read();
     Records records;
     size_t bytes = 0;
     for (storage::ReadResult& read : own.work.reads) {
@@ -243,11 +247,12 @@ void LocalSide::ReadRecords(std::vector<std::string> keys, Reply<std::vector<Key
   };
   const auto step_at_damage = [](Call& own) -> absl::StatusOr<absl::optional<Records>> {
     SLIP_ASSIGN_OR_RETURN(KeyRecord record,
-                          DamagedRecordOf(own.work.keys[0], own.consistency.service().Read()));
+                          DamagedRecordOf(own.work.keys[0], own.consistency.Read()));
     return Records{std::move(record)};
   };
   const auto call =
       std::make_shared<Call>(service_, is_gone_, gossip::Level::kQuorum, Reading{std::move(keys)});
+  call->consistency.set_allows_behind(behind_ == Behind::kAllowed);
   const auto go_on = [=](absl::StatusOr<std::vector<storage::ReadResult>> reads) {
     if (absl::IsDataLoss(reads.status()) && call->work.keys.size() == 1)
       return TakeLocalSteps(call, step_at_damage, reply);
@@ -279,7 +284,9 @@ void LocalSide::ListWrites(const storage::ListRange& range, base::Hlc after, Rep
     if (!page.is_last) found.rest = {page.last_key + '\0', end};
     return found;
   };
-  ListCursor list(service_.get(), {.range = range, .detail = ListDetail::kVersions});
+  // The watch tells of what arrives later, and DamagedKeys of what cannot be read.
+  ListCursor list(service_.get(), {.range = range, .detail = ListDetail::kVersions},
+                  Behind::kAllowed);
   TakeLocalSteps(std::make_shared<Call>(service_, is_gone_, gossip::Level::kOne, std::move(list)),
                  step, reply);
 }
@@ -301,6 +308,7 @@ EdgeSide::Facts LocalSide::facts() const {
           .damage_stamp = service_->Read().quarantined()->stamp,
           .floor = store.floor().hlc,
           .wants_floor = store.floors().wants_floor(),
+          .lacks_records = store.lacks_records(),
           .grace = service_->replica->options().expired_grace};
 }
 

@@ -14,6 +14,7 @@
 #include "absl/types/optional.h"
 #include "node/mirror/callbacks.h"
 #include "node/mirror/edge_side.h"
+#include "node/read/read_view.h"
 #include "node/service/service.h"
 #include "node/store/feed.h"
 
@@ -23,8 +24,10 @@ namespace slipstream::node {
 class LocalSide final : public EdgeSide {
  public:
   // Each call holds a share of `service`, so that its owner can tell when the last has ended.
-  LocalSide(std::shared_ptr<const Service> service, std::shared_ptr<Executor> executor)
-      : service_(std::move(service)), executor_(std::move(executor)) {}
+  // `behind` is for reads of keys and conditions: kAllowed at an edge, kRefused at a hub.
+  LocalSide(std::shared_ptr<const Service> service, std::shared_ptr<Executor> executor,
+            Behind behind)
+      : service_(std::move(service)), executor_(std::move(executor)), behind_(behind) {}
   ~LocalSide() override;
 
   void Watch(const storage::ListRange& range, Reply<News> reply) override;
@@ -48,6 +51,7 @@ class LocalSide final : public EdgeSide {
 
   const std::shared_ptr<const Service> service_;
   const std::shared_ptr<Executor> executor_;
+  const Behind behind_;
   // Shared with the calls, which may outlast the side.
   const std::shared_ptr<std::atomic<bool>> is_gone_ = std::make_shared<std::atomic<bool>>();
   absl::optional<Callbacks> watch_;

@@ -24,6 +24,11 @@ struct Losses {
   std::string of_restore;           // Empty if there was none.
 };
 
+bool HasOtherMembers(Replica& replica) {
+  return !replica.options().peers.empty() ||
+         replica.store().members().saved()->epoch.seats.size() > 1;
+}
+
 Losses LossesOf(Replica& replica) {
   Losses losses;
   if (const absl::optional<RestoredFile> restored = replica.store().restore_watch().report())
@@ -77,8 +82,7 @@ absl::StatusOr<std::map<std::string, std::string>> MarkedPairings(Replica& repli
 }  // namespace
 
 absl::Status MarkPairingsAfterLoss(Replica& replica, absl::Time now) {
-  if (!replica.options().peers.empty() || replica.store().members().saved()->epoch.seats.size() > 1)
-    return absl::OkStatus();
+  if (HasOtherMembers(replica)) return absl::OkStatus();
   const Losses losses = LossesOf(replica);
   std::string known;
   if (!losses.of_log.empty() || !losses.of_restore.empty()) {
@@ -98,6 +102,13 @@ absl::Status MarkPairingsAfterLoss(Replica& replica, absl::Time now) {
     writes.push_back({.key = key, .value = value, .is_urgent = true});
   SLIP_RETURN_IF_ERROR(replica.Write(writes, storage::Atomicity::kAll, now).status());
   return replica.engine().Flush(storage::Engine::FlushMode::kSync).status();
+}
+
+void LeaveLossToDownloads(Replica& replica, absl::Span<const MirroredPrefix> prefixes, Gaps& gaps) {
+  if (HasOtherMembers(replica)) return;
+  for (const MirroredPrefix& each : prefixes) {
+    if (!each.uploads()) gaps.AnswerForLoss(each.range());
+  }
 }
 
 }  // namespace slipstream::node

@@ -4,6 +4,9 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "absl/types/span.h"
+#include "node/mirror/state/prefixes.h"
+#include "node/read/gaps.h"
 #include "node/replica/replica.h"
 
 namespace slipstream::node {
@@ -14,6 +17,10 @@ namespace slipstream::node {
 // A mirror that may lack a key gets the stage kFetching or kFilling, which makes its prefix a gap.
 // Errors as ReplicaList::Next and Replica::Write.
 absl::Status MarkPairingsAfterLoss(Replica& replica, absl::Time now);
+
+// Lets the gaps of the downloads answer for a loss, where that function marks them. So a download
+// that was compared is served again while a stopped upload keeps the loss open.
+void LeaveLossToDownloads(Replica& replica, absl::Span<const MirroredPrefix> prefixes, Gaps& gaps);
 
 }  // namespace slipstream::node
 

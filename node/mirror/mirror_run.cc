@@ -201,6 +201,7 @@ void MirrorRun::Follow() {
   state_.Take(FollowBegan());
   state_.resume_error = absl::OkStatus();
   state_.questions = {};
+  state_.has_fetched_part = false;
   fence_.Pair([this] {
     state_.resume.reset();
     if (mirrored_.uploads()) {

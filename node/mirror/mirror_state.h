@@ -62,8 +62,8 @@ class MirrorHost {
   virtual std::unique_ptr<EdgeSide> OpenEdge() = 0;
   // Picks a node of the hub: another one, if a watch at the last one has ended.
   virtual absl::StatusOr<std::unique_ptr<MirrorSide>> OpenHub() = 0;
-  // As Gaps::Set. The first call comes when the mirror has read its pairing. Until then
-  // they are GapsAtStart.
+  // As Gaps::Set. The first call comes when the mirror has read its pairing. Until then they are
+  // GapsAtStart.
   virtual void SetGaps(const MirroredPrefix& mirrored, PrefixGaps gaps) = 0;
 };
 

@@ -69,6 +69,7 @@ class MirrorTest : public testing::Test, MirrorHost, Executor {
   std::string damaged_;           // At the hub. It is in no digest, and no read gives it.
   bool is_damage_named_ = false;  // A list names it.
   bool is_cut_off_ = false;
+  base::Hlc edge_floor_ = 0;
   bool edge_lacks_records_ = false;
   MirrorSide::Reply<MirrorSide::News> hub_watcher_;
   Gaps gaps_;
@@ -80,7 +81,9 @@ class MirrorTest : public testing::Test, MirrorHost, Executor {
    public:
     explicit Edge(MirrorTest* test) : MemorySide(&test->edge_), test_(*test) {}
 
-    Facts facts() const override { return {.lacks_records = test_.edge_lacks_records_}; }
+    Facts facts() const override {
+      return {.floor = test_.edge_floor_, .lacks_records = test_.edge_lacks_records_};
+    }
 
    private:
     MirrorTest& test_;
@@ -267,9 +270,9 @@ TEST_F(MirrorTest, ANewRunForgetsNoKeyThatIsDamagedAtTheHub) {
   EXPECT_EQ(mirror_->Report().agreed_at, absl::nullopt);
 }
 
-TEST_F(MirrorTest, AnEdgeThatLacksRecordsPrunesNothing) {
-  const Pairing pruning{.anchor = kUsedUpload, .stage = MirrorStage::kPruning};
-  edge_.Set(PairingKeyOf("p/"), KeyContent{ToString(pruning)});
+TEST_F(MirrorTest, AnEdgeThatLacksRecordsPrunesNothingUnasked) {
+  edge_.Set(PairingKeyOf("p/"), KeyContent{ToString(Pairing{.anchor = kUsedUpload})});
+  edge_floor_ = 1;  // Above its copied mark.
   hub_.Set("p/a", KeyContent{"1"});
   edge_lacks_records_ = true;
   Start(kUsedUpload);

@@ -86,7 +86,7 @@ class MirrorSide {
   virtual void Watch(const storage::ListRange& range, Reply<News> reply) = 0;
   virtual void Digest(std::vector<storage::ListRange> ranges, gossip::Level level,
                       Reply<RangeDigests> reply) = 0;
-  // Lists the first live keys. UNAVAILABLE (NODE_STALE) if the node is behind.
+  // Lists the first live keys. UNAVAILABLE if the node is behind.
   virtual void List(const storage::ListRange& range, size_t count_max, Reply<Page> reply) = 0;
   // Reads as many of `keys`, from the front, as an answer holds: one at least, and one at SERIAL.
   // DATA_LOSS if one is damaged, or at a hub may be among records that it lacks.

@@ -59,4 +59,9 @@ bool Gaps::IsOwn(absl::string_view key, const base::Version& version) const {
   });
 }
 
+bool Gaps::AnswersForLoss(const storage::ListRange& range) const {
+  return std::ranges::any_of(
+      answered_, [&range](const auto& each) { return storage::Intersect(each, range) == range; });
+}
+
 }  // namespace slipstream::node

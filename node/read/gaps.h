@@ -6,6 +6,7 @@
 #include <atomic>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
@@ -49,7 +50,13 @@ class Gaps {
   // For a key that Check has refused: whether the record with `version` is the edge's own.
   bool IsOwn(absl::string_view key, const base::Version& version) const ABSL_LOCKS_EXCLUDED(mutex_);
 
+  // Says that `range` is a gap for as long as it may lack records that the store has lost. So the
+  // loss itself bars no read there. Only for the time before the first read.
+  void AnswerForLoss(storage::ListRange range) { answered_.push_back(std::move(range)); }
+  bool AnswersForLoss(const storage::ListRange& range) const;
+
  private:
+  std::vector<storage::ListRange> answered_;
   std::atomic<bool> has_any_ = false;
   mutable absl::Mutex mutex_;
   std::map<std::string, PrefixGaps> ranges_ ABSL_GUARDED_BY(mutex_);

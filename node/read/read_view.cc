@@ -143,7 +143,7 @@ Shortfall ReadView::lag() const {
 
 Shortfall ReadView::ShortfallOf(const storage::ListRange& range) const {
   if (range.is_empty()) return Shortfall::kNone;
-  if (parts_.lacks_records) return Shortfall::kDamage;
+  if (MayHaveLost(range)) return Shortfall::kDamage;
   return CheckKnown(range).ok() ? lag() : Shortfall::kMirrorGap;
 }
 
@@ -155,7 +155,7 @@ absl::StatusOr<bool> ReadView::SearchLostValues() const {
 absl::Status ReadView::FindDamage(const storage::ListRange& range, RangeDamage& damage) const {
   if (range.is_empty()) return absl::OkStatus();
   SLIP_ASSIGN_OR_RETURN(const auto list, parts_.quarantine->Recent());
-  damage.has_unnamed = damage.has_unnamed || list->stamp == 0 || parts_.lacks_records;
+  damage.has_unnamed = damage.has_unnamed || list->stamp == 0 || MayHaveLost(range);
   for (const storage::QuarantinedKey& each : list->keys) {
     const bool is_tombstone = each.ends_at_ms == 1;
     if (is_tombstone || storage::IsExpired(each.ends_at_ms, clock_.time())) continue;
@@ -189,8 +189,17 @@ bool ReadView::trusts_values() const {
 absl::Status ReadView::FindGap(absl::string_view key) const {
   if (parts_.behind == Behind::kAllowed) return absl::OkStatus();
   if (parts_.gaps != nullptr) SLIP_RETURN_IF_ERROR(parts_.gaps->Check(key));
+  return FindLack(key);
+}
+
+bool ReadView::MayHaveLost(const storage::ListRange& range) const {
+  return parts_.lacks_records && (parts_.gaps == nullptr || !parts_.gaps->AnswersForLoss(range));
+}
+
+absl::Status ReadView::FindLack(absl::string_view key) const {
   if (parts_.behind == Behind::kVouched) return absl::OkStatus();
-  if (parts_.lacks_records) return RefusalOf(Shortfall::kDamage);
+  if (parts_.lacks_records && MayHaveLost({std::string(key), std::string(key) + '\0'}))
+    return RefusalOf(Shortfall::kDamage);
   return parts_.is_blank ? gossip::RefusalFor({gossip::Condition::Kind::kBlank}) : absl::OkStatus();
 }
 
@@ -203,10 +212,12 @@ absl::StatusOr<ReadResult> ReadView::Judge(absl::string_view key, const absl::St
     if (read->version == base::Version()) return hidden;
   }
   SLIP_RETURN_IF_ERROR(parts_.clock->Check(*read, clock_));
-  if (!gap.ok()) {
+  if (!gap.ok() && (!read->found || parts_.reading == Reading::kForWrite)) {
+    const bool is_of_mirror = base::ReasonOf(gap) == base::kReasonMirrorIncomplete;
+    if (is_of_mirror && !parts_.gaps->IsOwn(key, read->version)) return gap;
     // What this life has written is newer than all that the node may lack.
     const bool is_own = read->version.actor == parts_.engine->actor();
-    if (!is_own && (!read->found || parts_.reading == Reading::kForWrite)) return gap;
+    if (!is_own) SLIP_RETURN_IF_ERROR(FindLack(key));
   }
   if (!parts_.awaits_sync) read->lsn = 0;
   return read;

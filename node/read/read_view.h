@@ -159,6 +159,9 @@ class ReadView {
 
  private:
   absl::Status FindGap(absl::string_view key) const;
+  // The part of that which is no matter of a mirror.
+  absl::Status FindLack(absl::string_view key) const;
+  bool MayHaveLost(const storage::ListRange& range) const;
   // Judges `read` of `key`. `gap` was asked for before the read, as it may close right after it.
   absl::StatusOr<storage::ReadResult> Judge(absl::string_view key, const absl::Status& gap,
                                             absl::StatusOr<storage::ReadResult> read) const;

@@ -145,11 +145,11 @@ class LinkedSide final : public node::MirrorSide {
 
 }  // namespace
 
-std::unique_ptr<node::LocalSide> HubWay::OpenSide(NodeHost* node) const {
+std::unique_ptr<node::LocalSide> HubWay::OpenSide(NodeHost* node, node::Behind behind) const {
   const auto host = std::make_shared<CallHost>(node, world);
   return std::make_unique<node::LocalSide>(
       std::shared_ptr<const node::Service>(host, &host->service()),
-      std::make_shared<LifeExecutor>(node));
+      std::make_shared<LifeExecutor>(node), behind);
 }
 
 EdgeHost::EdgeHost(NodeHost* node, HubWay* hub, const std::vector<node::MirrorOptions>& options)

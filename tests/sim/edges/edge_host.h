@@ -27,7 +27,8 @@ namespace slipstream::sim {
 // The hub as edges reach it. Not thread-safe; owned by the run.
 struct HubWay {
   // Returns a new side at `node`, which is up.
-  std::unique_ptr<node::LocalSide> OpenSide(NodeHost* node) const;
+  std::unique_ptr<node::LocalSide> OpenSide(NodeHost* node,
+                                            node::Behind behind = node::Behind::kRefused) const;
 
   World* world = nullptr;
   base::Random rng;
@@ -63,7 +64,9 @@ class EdgeHost final : public node::MirrorHost {
 
   absl::Time Now() override { return node_.Now(); }
   std::shared_ptr<node::Executor> executor() override;
-  std::unique_ptr<node::EdgeSide> OpenEdge() override { return hub_.OpenSide(&node_); }
+  std::unique_ptr<node::EdgeSide> OpenEdge() override {
+    return hub_.OpenSide(&node_, node::Behind::kAllowed);
+  }
   absl::StatusOr<std::unique_ptr<node::MirrorSide>> OpenHub() override;
   void SetGaps(const node::MirroredPrefix& mirrored, node::PrefixGaps gaps) override;
 
