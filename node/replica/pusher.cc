@@ -34,7 +34,7 @@ Pusher::Pusher(ProtocolState* state, HeartbeatExchange* heartbeats)
 bool Pusher::IsPushing(gossip::NodeId node_id, base::Hlc hlc) const {
   const auto link = links_.find(node_id);
   if (link == links_.end()) return false;
-  if (hlc > link->second.sent_through) return link->second.queue->bytes() > 0;
+  if (hlc > link->second.sent_through) return link->second.queue.bytes() > 0;
   const auto stretch = link->second.stretches.lower_bound(hlc);
   return stretch != link->second.stretches.end() && stretch->second < hlc;
 }
