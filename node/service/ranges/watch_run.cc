@@ -64,6 +64,7 @@ absl::StatusOr<WatchPlan> PlanWatch(Replica& replica, const WatchRequest& reques
 
 WatchRun::WatchRun(Replica* replica, WatchPlan plan, absl::AnyInvocable<void()> wake)
     : range_mark_(RangeMarkOf(plan.options.range)),
+      is_at_origin_(!plan.options.gives_present && !plan.options.token.has_value()),
       watcher_(&replica->store(), std::move(plan.options), std::move(wake)) {}
 
 absl::StatusOr<WatchPage> WatchRun::Next(const ReadView& view) {
@@ -92,8 +93,9 @@ absl::StatusOr<WatchPage> WatchRun::Next(const ReadView& view) {
   if (view.behind() != Behind::kAllowed) {
     page.is_current = page.is_current && shortfall == Shortfall::kNone;
     // Its marks may cover keys that it cannot show.
-    if (view.lacks_records()) page.token.reset();
+    if (view.lacks_records() && !is_at_origin_) page.token.reset();
   }
+  is_at_origin_ = is_at_origin_ && !page.token.has_value();
   if (page.token.has_value()) page.token->Add(base::Version{range_mark_, kRangeActor});
   return page;
 }

@@ -54,6 +54,8 @@ class WatchRun {
 
  private:
   const uint64_t range_mark_;
+  // The next page only says where a watch of what happens from now on begins.
+  bool is_at_origin_;
   Watcher watcher_;
   // Of the last page.
   Shortfall shortfall_ = Shortfall::kNone;
