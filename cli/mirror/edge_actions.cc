@@ -209,8 +209,10 @@ absl::StatusOr<ExitCode> ResumeMirror(v1::ResumeMirrorRequest request, Consent c
   request.set_asks_first(consent == Consent::kAsked);
   SLIP_RETURN_IF_ERROR(ResumeAndAwait(request, status.clock_ms(), *client, session));
 
-  v1::KeyRange replaced;
-  replaced.set_prefix(absl::StrCat(node::kReplacedPrefix, mirror.prefix()));
+  // The mirror has caught up, whatever else the edge lacks.
+  v1::CountRequest replaced;
+  replaced.set_allow_behind(true);
+  replaced.mutable_range()->set_prefix(absl::StrCat(node::kReplacedPrefix, mirror.prefix()));
   SLIP_ASSIGN_OR_RETURN(const v1::CountResponse kept, client->Count(replaced, kCountTimeout));
   if (session.format == OutputFormat::kJson) {
     session.out << Line({{"replaced_key_count", kept.count()}});
@@ -220,7 +222,7 @@ absl::StatusOr<ExitCode> ResumeMirror(v1::ResumeMirrorRequest request, Consent c
   if (kept.count() > 0) {
     session.out << Wrap(absl::StrCat(
         "This edge keeps ", FormatCount(kept.count(), "earlier value", "earlier values"), " under ",
-        Quote(replaced.prefix()),
+        Quote(replaced.range().prefix()),
         ". slipctl status at the hub tells of those that have lost a conflict."));
   }
   return ExitCode::kOk;

@@ -22,9 +22,9 @@ namespace {
 // Returns a token that names all that the node of `client` has; empty just after its crash. It
 // comes with every count, and this one is of a range that can hold no key.
 absl::StatusOr<std::string> TokenOfAll(Client& client, absl::Duration timeout) {
-  v1::KeyRange nothing;
-  nothing.set_from("a");
-  nothing.set_to("a");
+  v1::CountRequest nothing;
+  nothing.mutable_range()->set_from("a");
+  nothing.mutable_range()->set_to("a");
   SLIP_ASSIGN_OR_RETURN(const v1::CountResponse response, client.Count(nothing, timeout));
   return response.token();
 }

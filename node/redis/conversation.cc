@@ -18,6 +18,8 @@ constexpr RequestLimits kStrangerLimits = {.bytes_max = 16 << 10,
                                            .words_max = 1024,
                                            .line_bytes_max = 16 << 10};
 constexpr absl::Duration kAuthenticationTimeMax = absl::Milliseconds(500);
+// For so long after a turn was held up, its client may have gone on elsewhere.
+constexpr absl::Duration kHeldUpMemory = absl::Minutes(1);
 constexpr size_t kKeptWordsMax = 256;
 // How far ahead a question to other members looks.
 constexpr size_t kLaterRequestsMax = 800;
@@ -70,7 +72,7 @@ void Conversation::RunTurn() {
     if (!Authenticate() && was_known) client_.has_quit = true;
   }
   turn_ = std::make_unique<Turn>(&parts_, &post_, &context_, &replies_, &has_hung_up_);
-  if (held_up_ != absl::ZeroDuration() && parts_.shared.Now() - held_up_at_ < Host::kLately)
+  if (held_up_ != absl::ZeroDuration() && parts_.shared.Now() - held_up_at_ < kHeldUpMemory)
     turn_->set_held_up(held_up_);
   Continue();
 }
