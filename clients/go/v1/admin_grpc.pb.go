@@ -49,6 +49,9 @@ type AdminServiceClient interface {
 	// Asks the active node of this node's Redis group to hand over. Returns at once; Status shows who
 	// is active. FAILED_PRECONDITION if the node has no group, or no standby can take over.
 	FailOver(ctx context.Context, in *FailOverRequest, opts ...grpc.CallOption) (*FailOverResponse, error)
+	// Gives up the records that this node has lost, for good. FAILED_PRECONDITION unless its
+	// condition `lost_records` names this loss.
+	AcceptLoss(ctx context.Context, in *AcceptLossRequest, opts ...grpc.CallOption) (*AcceptLossResponse, error)
 	// `slipctl sync` says which version runs in its folder, at each change and every five seconds. It
 	// needs the right to read the prefix.
 	ReportFolder(ctx context.Context, in *ReportFolderRequest, opts ...grpc.CallOption) (*ReportFolderResponse, error)
@@ -203,6 +206,15 @@ func (c *adminServiceClient) FailOver(ctx context.Context, in *FailOverRequest, 
 	return out, nil
 }
 
+func (c *adminServiceClient) AcceptLoss(ctx context.Context, in *AcceptLossRequest, opts ...grpc.CallOption) (*AcceptLossResponse, error) {
+	out := new(AcceptLossResponse)
+	err := c.cc.Invoke(ctx, "/slipstream.v1.AdminService/AcceptLoss", in, out, opts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *adminServiceClient) ReportFolder(ctx context.Context, in *ReportFolderRequest, opts ...grpc.CallOption) (*ReportFolderResponse, error) {
 	out := new(ReportFolderResponse)
 	err := c.cc.Invoke(ctx, "/slipstream.v1.AdminService/ReportFolder", in, out, opts...)
@@ -257,6 +269,9 @@ type AdminServiceServer interface {
 	// Asks the active node of this node's Redis group to hand over. Returns at once; Status shows who
 	// is active. FAILED_PRECONDITION if the node has no group, or no standby can take over.
 	FailOver(context.Context, *FailOverRequest) (*FailOverResponse, error)
+	// Gives up the records that this node has lost, for good. FAILED_PRECONDITION unless its
+	// condition `lost_records` names this loss.
+	AcceptLoss(context.Context, *AcceptLossRequest) (*AcceptLossResponse, error)
 	// `slipctl sync` says which version runs in its folder, at each change and every five seconds. It
 	// needs the right to read the prefix.
 	ReportFolder(context.Context, *ReportFolderRequest) (*ReportFolderResponse, error)
@@ -307,6 +322,9 @@ func (UnimplementedAdminServiceServer) ListEdges(context.Context, *ListEdgesRequ
 }
 func (UnimplementedAdminServiceServer) FailOver(context.Context, *FailOverRequest) (*FailOverResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method FailOver not implemented")
+}
+func (UnimplementedAdminServiceServer) AcceptLoss(context.Context, *AcceptLossRequest) (*AcceptLossResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method AcceptLoss not implemented")
 }
 func (UnimplementedAdminServiceServer) ReportFolder(context.Context, *ReportFolderRequest) (*ReportFolderResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ReportFolder not implemented")
@@ -569,6 +587,24 @@ func _AdminService_FailOver_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AdminService_AcceptLoss_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AcceptLossRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).AcceptLoss(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: "/slipstream.v1.AdminService/AcceptLoss",
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).AcceptLoss(ctx, req.(*AcceptLossRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _AdminService_ReportFolder_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ReportFolderRequest)
 	if err := dec(in); err != nil {
@@ -656,6 +692,10 @@ var _AdminService_serviceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "FailOver",
 			Handler:    _AdminService_FailOver_Handler,
+		},
+		{
+			MethodName: "AcceptLoss",
+			Handler:    _AdminService_AcceptLoss_Handler,
 		},
 		{
 			MethodName: "ReportFolder",

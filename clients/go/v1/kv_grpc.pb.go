@@ -51,7 +51,7 @@ type KvServiceClient interface {
 	Count(ctx context.Context, in *CountRequest, opts ...grpc.CallOption) (*CountResponse, error)
 	// Hashes the live keys of some ranges, without their versions. So equal digests prove equal
 	// content, also between two clusters. It reads no value. KEY_INDEX_MISSING if the node's index of
-	// keys is off or being built; NODE_STALE while the node is filling or stale.
+	// keys is off or being built; NODE_STALE while the node is behind.
 	Digests(ctx context.Context, in *DigestsRequest, opts ...grpc.CallOption) (*DigestsResponse, error)
 	// Deletes the live keys of a range, some at a time: each response says that so many deletes are
 	// durable, as of Delete. A call that ends early has deleted some; another goes on.
@@ -415,7 +415,7 @@ type KvServiceServer interface {
 	Count(context.Context, *CountRequest) (*CountResponse, error)
 	// Hashes the live keys of some ranges, without their versions. So equal digests prove equal
 	// content, also between two clusters. It reads no value. KEY_INDEX_MISSING if the node's index of
-	// keys is off or being built; NODE_STALE while the node is filling or stale.
+	// keys is off or being built; NODE_STALE while the node is behind.
 	Digests(context.Context, *DigestsRequest) (*DigestsResponse, error)
 	// Deletes the live keys of a range, some at a time: each response says that so many deletes are
 	// durable, as of Delete. A call that ends early has deleted some; another goes on.

@@ -44,6 +44,16 @@ URGENCY_REMARK: Urgency
 URGENCY_TASK: Urgency
 URGENCY_UNSPECIFIED: Urgency
 
+class AcceptLossRequest(_message.Message):
+    __slots__ = ["loss_id"]
+    LOSS_ID_FIELD_NUMBER: _ClassVar[int]
+    loss_id: str
+    def __init__(self, loss_id: _Optional[str] = ...) -> None: ...
+
+class AcceptLossResponse(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
 class BackupStatus(_message.Message):
     __slots__ = ["last_at_ms", "problem"]
     LAST_AT_MS_FIELD_NUMBER: _ClassVar[int]

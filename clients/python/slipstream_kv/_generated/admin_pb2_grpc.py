@@ -81,6 +81,11 @@ class AdminServiceStub(object):
                 request_serializer=slipstream_dot_v1_dot_admin__pb2.FailOverRequest.SerializeToString,
                 response_deserializer=slipstream_dot_v1_dot_admin__pb2.FailOverResponse.FromString,
                 )
+        self.AcceptLoss = channel.unary_unary(
+                '/slipstream.v1.AdminService/AcceptLoss',
+                request_serializer=slipstream_dot_v1_dot_admin__pb2.AcceptLossRequest.SerializeToString,
+                response_deserializer=slipstream_dot_v1_dot_admin__pb2.AcceptLossResponse.FromString,
+                )
         self.ReportFolder = channel.unary_unary(
                 '/slipstream.v1.AdminService/ReportFolder',
                 request_serializer=slipstream_dot_v1_dot_admin__pb2.ReportFolderRequest.SerializeToString,
@@ -195,6 +200,14 @@ class AdminServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def AcceptLoss(self, request, context):
+        """Gives up the records that this node has lost, for good. FAILED_PRECONDITION unless its
+        condition `lost_records` names this loss.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def ReportFolder(self, request, context):
         """`slipctl sync` says which version runs in its folder, at each change and every five seconds. It
         needs the right to read the prefix.
@@ -277,6 +290,11 @@ def add_AdminServiceServicer_to_server(servicer, server):
                     servicer.FailOver,
                     request_deserializer=slipstream_dot_v1_dot_admin__pb2.FailOverRequest.FromString,
                     response_serializer=slipstream_dot_v1_dot_admin__pb2.FailOverResponse.SerializeToString,
+            ),
+            'AcceptLoss': grpc.unary_unary_rpc_method_handler(
+                    servicer.AcceptLoss,
+                    request_deserializer=slipstream_dot_v1_dot_admin__pb2.AcceptLossRequest.FromString,
+                    response_serializer=slipstream_dot_v1_dot_admin__pb2.AcceptLossResponse.SerializeToString,
             ),
             'ReportFolder': grpc.unary_unary_rpc_method_handler(
                     servicer.ReportFolder,
@@ -518,6 +536,23 @@ class AdminService(object):
         return grpc.experimental.unary_unary(request, target, '/slipstream.v1.AdminService/FailOver',
             slipstream_dot_v1_dot_admin__pb2.FailOverRequest.SerializeToString,
             slipstream_dot_v1_dot_admin__pb2.FailOverResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def AcceptLoss(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/slipstream.v1.AdminService/AcceptLoss',
+            slipstream_dot_v1_dot_admin__pb2.AcceptLossRequest.SerializeToString,
+            slipstream_dot_v1_dot_admin__pb2.AcceptLossResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 
