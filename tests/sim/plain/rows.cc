@@ -23,7 +23,8 @@ constexpr absl::string_view kGrowingPrefix = "key/growing/";
 constexpr absl::string_view kDoomedPrefix = "key/doomed/";
 
 // A user who moves has waited for so long, and so may expect her own writes at the next node.
-constexpr absl::Duration kMoveTime = kNewsTime + absl::Milliseconds(100);
+constexpr absl::Duration kMoveTime = absl::Milliseconds(5100);
+static_assert(kMoveTime > kNewsTime);
 constexpr absl::Duration kPauseMax = absl::Seconds(1);
 
 template <typename Items>
