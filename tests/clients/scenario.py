@@ -70,8 +70,8 @@ _DRIVERS = {
 }
 
 
-def _start_driver() -> subprocess.Popen:
-  command, variables = _DRIVERS[flags.library]()
+def _start_driver(library: str) -> subprocess.Popen:
+  command, variables = _DRIVERS[library]()
   return subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
                           env=harness.environment(**variables))
 
@@ -79,8 +79,8 @@ def _start_driver() -> subprocess.Popen:
 class Driver:
   """One process with one client. `driver.get(key="a")` runs the operation "get". Thread-safe."""
 
-  def __init__(self):
-    self.process = _start_driver()
+  def __init__(self, library: str = ""):
+    self.process = _start_driver(library or flags.library)
     self._ids = itertools.count()
     self._answers = {}
     self._mutex = threading.Lock()

@@ -17,10 +17,11 @@ from pathlib import Path
 from typing import Callable, Iterator, List, Optional
 
 from tests.faults.table.busy_front import busy_front
+from tests.faults.table.client import refusal_of
 from tests.faults.table.judge import Strike
 from tests.faults.table.machine import GRACE_SECONDS, Machine, wait_until_none
 from tests.faults.table.sites import DAY, DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Needs, Site, Struck
-from tests.faults.table.workload import DATA, PRECIOUS, SCRAP, Workload, refusal_of
+from tests.faults.table.workload import DATA, PRECIOUS, SCRAP, Workload
 from tests.harness.cluster import kv, kv_grpc, outcome_of
 
 Accident = Callable[[Site, Workload], Iterator[Strike]]
@@ -65,9 +66,10 @@ def clock_ahead_unnoticed(site: Site, workload: Workload) -> Iterator[Strike]:
   """The node starts with a wrong clock, and takes a write before it hears of a better one."""
   machine, = site.struck
   key = DATA + b"from the future"
-  for link in site.links_of(machine):
-    link.is_open.clear()
-  machine.stop()
+  with workload.users_at_rest():
+    for link in site.links_of(machine):
+      link.is_open.clear()
+    machine.stop()
   site.set_clock_error([machine], 2 * HOUR)
   machine.start()
   workload.clients[machine].put(key, level=kv.LEVEL_ONE)
@@ -129,6 +131,7 @@ def flipped_bit_at_start(site: Site, workload: Workload) -> Iterator[Strike]:
   machine, = site.struck
   machine.kill()
   strike = _damage(site, workload, machine.disk.flip_bit)
+  workload.leave_backlog()
   machine.boot()
   yield strike
 
@@ -371,8 +374,10 @@ def _other_disk(site: Site, workload: Workload, put_in: Callable[[Machine], None
   """The workload goes on, and then the machine comes back with what `put_in` gives it."""
   machine, = site.struck
   workload.settle()
-  machine.kill()
+  with workload.users_at_rest():
+    machine.kill()
   put_in(machine)
+  workload.leave_backlog()
   earlier_count = machine.log().count("\n")
   machine.boot()
   if site.kind == Struck.EDGE:

@@ -6,10 +6,11 @@ from datetime import datetime
 from pathlib import Path
 from typing import List, Optional
 
+from tests.faults.table.client import refusal_of
 from tests.faults.table.machine import Machine, wait_until_none
-from tests.faults.table.sites import SECONDS_MAX, Site
+from tests.faults.table.sites import SECONDS_MAX, Site, Struck
 from tests.faults.table.till import SET_ASIDE
-from tests.faults.table.workload import PRECIOUS, Workload, refusal_of
+from tests.faults.table.workload import PRECIOUS, Workload
 from tests.harness import edges
 from tests.harness.cluster import kv
 
@@ -110,6 +111,13 @@ class Operator:
     machine.boot("--accept-data-loss")
     return True
 
+  def accept_loss(self, machine: Machine, loss: str) -> bool:
+    """The advice holds only if no copy is left."""
+    if self._site.kind != Struck.LONE:
+      return False
+    self._type(machine, "accept-loss", loss)
+    return True
+
   def give_up_unnamed_keys(self, machine: Machine) -> bool:
     machine.stop()
     (machine.disk.data / "index").unlink(missing_ok=True)
@@ -203,12 +211,14 @@ ADVICE = (
     (rf"The certificate has ended at the edge {_NAME}\. Copy a new", Operator.renew_certificate),
     (rf"The hub does not hear from the edge {_NAME}", Operator.start),
     (rf"[Tt]he disk of {_NAME} reports errors.*mend", Operator.mend_disk),
+    (r"this node's records are missing.*mend the disk first", Operator.mend_disk),
     (rf"the certificate of {_NAME} .*slipctl cert renew", Operator.renew_certificate),
     (r"This node's certificate .*slipctl cert renew|cannot reach .* its certificate expired",
      Operator.renew_certificate),
     (r"^(?P<name>\w+) \(\S+\) has (not|never) answered.*Start it", Operator.start),
     (r"Damaged: (?P<keys>.*?)\. If .*give it up with slipctl delete", Operator.give_up_keys),
     (r"Nobody else has a copy: .* or put the values again", Operator.put_again),
+    (r"`slipctl accept-loss (?P<loss>\w+)`", Operator.accept_loss),
     (r"cannot even be named, stop the node, remove the file index", Operator.give_up_unnamed_keys),
     (r"--accept-data-loss", Operator.accept_data_loss),
     (r"restart this node to end this notice", Operator.restart),

@@ -18,10 +18,10 @@ from tests.faults.table.sites import SECONDS_MAX
 from tests.harness import edges, ports
 from tests.harness.cluster import kv, kv_grpc, reason_of
 
-SESSIONS = b"redis/0/session:"
+DATABASE = b"redis/0/"
+SESSIONS = DATABASE + b"session:"
 # How long a client waits at a machine that is frozen, or has let it wait.
 SILENT_SECONDS = 0.2
-_DATABASE = b"redis/0/"
 # After so long a client of a Sentinel gives the active node up, and asks again.
 _GROUP_SECONDS = 5
 _HANDSHAKE_SECONDS = 2
@@ -43,6 +43,15 @@ class Refusal(Exception):
     self.is_unavailable = is_unavailable  # The answer tells the client to try another node.
 
 
+def refusal_of(call: Callable, *arguments, **options) -> str:
+  """Returns why the call was refused, or else nothing."""
+  try:
+    call(*arguments, **options)
+  except Refusal as refusal:
+    return str(refusal)
+  return ""
+
+
 class Client:
   """It keeps its connections, and closes one when it gives up on a call.
 
@@ -50,7 +59,7 @@ class Client:
   """
 
   def __init__(self, machine: Machine, promises: Optional[Promises]):
-    """Without `promises` it can only `connect`, `write` and read."""
+    """Without `promises` it can only `connect`, `write`, read, and make bare calls."""
     self.machine = machine
     self.patience_seconds = SECONDS_MAX
     self.later_patience_seconds = SECONDS_MAX  # What that becomes when a call has timed out.
@@ -79,18 +88,18 @@ class Client:
     pairs = {key: self._value(key, size) for key in keys}
     puts = [_put(key, value, ttl) for key, value in pairs.items()]
     with self._promising(pairs, ttl):
-      self._grpc("BatchWrite", kv.BatchWriteRequest(operations=puts, level=level))
+      self.call("BatchWrite", kv.BatchWriteRequest(operations=puts, level=level))
 
   def delete(self, key: bytes, level: int = kv.LEVEL_QUORUM):
     with self._promising({key: None}):
-      self._grpc("Delete", kv.DeleteRequest(key=key, level=level))
+      self.call("Delete", kv.DeleteRequest(key=key, level=level))
 
   def lock(self, key: bytes, ttl: int) -> bool:
     """Returns whether it has got the lock."""
     value = self._value(key)
     try:
       with self._promising({key: value}, ttl):
-        self._grpc("Transact", kv.TransactRequest(
+        self.call("Transact", kv.TransactRequest(
             preconditions=[kv.Precondition(key=key, present=False)],
             operations=[_put(key, value, ttl)], level=kv.LEVEL_SERIAL))
     except Refusal as refusal:
@@ -107,11 +116,11 @@ class Client:
   def save_session(self, key: bytes, ttl: int):
     value = self._value(key)
     with self._promising({key: value}, ttl):
-      self._redis([("setex", key.removeprefix(_DATABASE), ttl, value)])
+      self.pipeline([("setex", key.removeprefix(DATABASE), ttl, value)])
 
   def end_session(self, key: bytes):
     with self._promising({key: None}):
-      self._redis([("del", key.removeprefix(_DATABASE))])
+      self.pipeline([("del", key.removeprefix(DATABASE))])
 
   def connect(self, protocol: Protocol):
     """Has the node answer once, so that a later write needs no handshake."""
@@ -120,7 +129,7 @@ class Client:
     elif protocol == Protocol.HTTP:
       self._http("GET", b"none", "one")
     else:
-      self._redis([("ping",)])
+      self.pipeline([("ping",)])
 
   def write(self, protocol: Protocol, key: bytes, value: bytes, level: str, ttl: int) -> bool:
     """Notes no promise, and returns whether the answer calls the write superseded.
@@ -132,13 +141,13 @@ class Client:
       return bool(self._on_own_channel("Put", request).superseded)
     if protocol == Protocol.HTTP:
       return self._http("PUT", key, level, value).headers["Slipstream-Superseded"] == "true"
-    self._redis([("setex", key.removeprefix(_DATABASE), ttl, value)])
+    self.pipeline([("setex", key.removeprefix(DATABASE), ttl, value)])
     return False
 
   def get(self, key: bytes, level: str) -> Dict[bytes, bytes]:
     """Like the other reads, it returns the values that it has found."""
     try:
-      return {key: self._grpc("Get", kv.GetRequest(key=key, level=f"LEVEL_{level.upper()}")).value}
+      return {key: self.call("Get", kv.GetRequest(key=key, level=f"LEVEL_{level.upper()}")).value}
     except Refusal as refusal:
       if refusal.reason != "KEY_NOT_FOUND":
         raise
@@ -149,13 +158,50 @@ class Client:
     return {} if answer.status == 404 else {key: answer.body}
 
   def get_sessions(self, keys: List[bytes]) -> Dict[bytes, bytes]:
-    replies = self._redis([("get", key.removeprefix(_DATABASE)) for key in keys])
+    replies = self.pipeline([("get", key.removeprefix(DATABASE)) for key in keys])
     return {key: reply for key, reply in zip(keys, replies) if reply is not None}
 
   def list(self, prefix: bytes) -> Dict[bytes, bytes]:
     """Reads this machine's own copy."""
-    with self._refusing_as_grpc():
+    with self.refusing_as_grpc():
       return edges.values(self.machine, prefix)
+
+  def call(self, method: str, request):
+    with self.refusing_as_grpc():
+      return getattr(self.machine.kv, method)(request, timeout=self.patience_seconds)
+
+  def request(self, method: str, path: str, body: bytes = None,
+              headers: Optional[dict] = None) -> harness.Answer:
+    with self._connection("HTTP", self._connect_by_http) as connection:
+      if connection.sock is None:
+        connection.connect()
+      connection.sock.settimeout(self.patience_seconds)
+      answer = harness.ask(connection, method, path, body, headers)
+    if answer.status >= 300 and (method, answer.status) != ("GET", 404):
+      raise Refusal(f"{self.machine} says {answer.status} by HTTP: {answer.body}",
+                    is_unavailable=answer.status == 503)
+    return answer
+
+  def pipeline(self, commands: Iterable[tuple]) -> list:
+    with self._connection("Redis", self._connect_by_redis) as connection:
+      seconds_max = _GROUP_SECONDS if GROUP_FLAG in self.machine.flags else math.inf
+      connection.socket.settimeout(min(self.patience_seconds, seconds_max))
+      replies = connection.pipeline(*commands)
+    for reply in replies:
+      if isinstance(reply, str) and reply.startswith("-"):
+        raise Refusal(f"{self.machine} says by Redis: {reply}")
+    return replies
+
+  @contextlib.contextmanager
+  def refusing_as_grpc(self) -> Iterator[None]:
+    try:
+      yield
+    except grpc.RpcError as error:
+      if error.code() == grpc.StatusCode.DEADLINE_EXCEEDED:
+        self.patience_seconds = self.later_patience_seconds
+      reason = reason_of(error)
+      raise Refusal(f"{self.machine} says {reason}: {error.details()}", reason,
+                    error.code() == grpc.StatusCode.UNAVAILABLE) from None
 
   def _value(self, key: bytes, size: int = 0) -> bytes:
     word = b"write %d at %s;" % (next(_serial_numbers), self.machine.name.encode())
@@ -181,23 +227,8 @@ class Client:
       raise
     note(is_acknowledged=True)
 
-  @contextlib.contextmanager
-  def _refusing_as_grpc(self) -> Iterator[None]:
-    try:
-      yield
-    except grpc.RpcError as error:
-      if error.code() == grpc.StatusCode.DEADLINE_EXCEEDED:
-        self.patience_seconds = self.later_patience_seconds
-      reason = reason_of(error)
-      raise Refusal(f"{self.machine} says {reason}: {error.details()}", reason,
-                    error.code() == grpc.StatusCode.UNAVAILABLE) from None
-
-  def _grpc(self, method: str, request):
-    with self._refusing_as_grpc():
-      return getattr(self.machine.kv, method)(request, timeout=self.patience_seconds)
-
   def _on_own_channel(self, method: str, request):
-    with self._connection("gRPC", self.machine.new_channel) as channel, self._refusing_as_grpc():
+    with self._connection("gRPC", self.machine.new_channel) as channel, self.refusing_as_grpc():
       return getattr(kv_grpc.KvServiceStub(channel), method)(request, timeout=self.patience_seconds)
 
   @contextlib.contextmanager
@@ -225,15 +256,7 @@ class Client:
     return http.client.HTTPConnection(self.machine.admin(), timeout=seconds)
 
   def _http(self, method: str, key: bytes, level: str, body: bytes = None) -> harness.Answer:
-    with self._connection("HTTP", self._connect_by_http) as connection:
-      if connection.sock is None:
-        connection.connect()
-      connection.sock.settimeout(self.patience_seconds)
-      answer = harness.ask(connection, method, f"/v1/kv/{key.decode()}?level={level}", body)
-    if answer.status >= 300 and (method, answer.status) != ("GET", 404):
-      raise Refusal(f"{self.machine} says {answer.status} by HTTP: {answer.body}",
-                    is_unavailable=answer.status == 503)
-    return answer
+    return self.request(method, f"/v1/kv/{key.decode()}?level={level}", body)
 
   def _connect_by_redis(self) -> ports.Client:
     """In a group the machine is only the client's Sentinel."""
@@ -246,16 +269,6 @@ class Client:
         raise Refusal(f"{self.machine} says as a Sentinel: {address}")
       return ports.Client(b":".join(address).decode(), self._tls, _GROUP_SECONDS)
     return ports.Client(endpoint, self._tls)
-
-  def _redis(self, commands: Iterable[tuple]) -> list:
-    with self._connection("Redis", self._connect_by_redis) as connection:
-      seconds_max = _GROUP_SECONDS if GROUP_FLAG in self.machine.flags else math.inf
-      connection.socket.settimeout(min(self.patience_seconds, seconds_max))
-      replies = connection.pipeline(*commands)
-    for reply in replies:
-      if isinstance(reply, str) and reply.startswith("-"):
-        raise Refusal(f"{self.machine} says by Redis: {reply}")
-    return replies
 
 
 def _put(key: bytes, value: bytes, ttl: int) -> kv.Operation:

@@ -31,5 +31,6 @@ def in_a_group(blow: Accident) -> Accident:
     next(steps, None)
 
   accident.__name__ = blow.__name__ + "_in_a_group"
+  accident.__wrapped__ = blow
   accident.needs = getattr(blow, "needs", Needs())._replace(has_group=True)
   return accident

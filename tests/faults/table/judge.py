@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import json
 import re
+import threading
 import time
 from typing import Callable, ContextManager, Dict, Iterator, List, NamedTuple, Optional, Sequence
 
@@ -14,13 +15,11 @@ from tests.faults.table.machine import GRACE_SECONDS, SEGMENT_BYTES, Machine, wa
 from tests.faults.table.promises import Phase, Promise
 from tests.faults.table.routines import Routine
 from tests.faults.table.sites import DAY, DOWNLOAD, FOLDER, HOUR, UPLOAD, Site
-from tests.faults.table.workload import DATA, HELD_LOCK, PRECIOUS, Workload
-from tests.harness import verdicts
+from tests.faults.table.steps import Check, Steps
+from tests.faults.table.workload import BACKLOG_SECONDS, DATA, HELD_LOCK, PRECIOUS, Workload
 
 # An accident lasts so long at least.
 _GRACE_COUNT = 6
-# The wait for all that follows a failure.
-_SHORT_SECONDS = 10
 # How long a client waits at a struck machine.
 _STRUCK_SECONDS = 5
 # How long slipctl waits at a struck machine, as it does by default.
@@ -30,9 +29,6 @@ _SPARE_BYTES = 4 * SEGMENT_BYTES
 # A node counts the keys that wait for collection only roughly. It evicts them once they are an
 # eighth of its entries.
 _GONE_KEYS_MAX = 100
-
-# It gets the seconds that it may wait, and fails by an assertion.
-Check = Callable[[float], None]
 
 
 class Strike(NamedTuple):
@@ -51,64 +47,54 @@ class Strike(NamedTuple):
   afterwards: Sequence[Check] = ()
 
 
-class Judge:
-  """It goes on after a failure, so that one run shows all that is wrong."""
+class Judge(Steps):
 
   def __init__(self, site: Site, workload: Workload, patience_seconds: float):
-    self.failures: Dict[str, Exception] = {}  # By the step and the name of the check.
+    super().__init__(patience_seconds)
     self._site, self._workload, self._promises = site, workload, workload.promises
-    self._patience_seconds = patience_seconds
     self._operator = Operator(site, workload)
     self._commands = Commands(site, workload)
     self._wrong_answers: List[str] = []
-    self._began_at = time.monotonic()
 
   def judge(self, accident: Iterator[Strike], routine: Optional[Routine]):
+    users = self._workload.users
     self._race = self._workload.races.prepare()
     self._strike = next(accident)
     self._promises.phase = Phase.DURING
     self._was_told_at_once = not self._untold()  # The first round may heal it.
-    self._step("during", self.success_is_complete)
+    self.step("during", self.success_is_complete)
     # A gate cannot heed what nobody knows yet, and after the rounds the copies may differ anyway.
     if routine and self._was_told_at_once:
       self._begin(routine)
-    self._step("during", self.clients_move_on, self.others_serve, self.answers_are_right,
-               self.mirrors_follow, self.sessions_follow, self.folders_follow,
-               *self._strike.during, self.slipctl_is_served)
-    self._step("told", self.status_tells)
+    self._workload.leave_backlog()
+    self.step("during", self.clients_move_on, self.others_serve, self.answers_are_right,
+              self.mirrors_follow, self.sessions_follow, self.folders_follow,
+              *self._strike.during, self.slipctl_is_served,
+              *([users.both_sides_are_served] if users else []))
+    self.step("told", self.status_tells)
     if routine and not self._was_told_at_once:
       self._begin(routine)
     next(accident, None)
-    self._step("over", *self._strike.over)
-    self._step("advice", self.advice_works, self.nobody_visits_the_edge)
+    if users:
+      widening = threading.Timer(BACKLOG_SECONDS, users.widen_links)
+      widening.start()
+    self.step("over", *self._strike.over)
+    self.step("advice", self.advice_works, self.nobody_visits_the_edge)
     if routine:
-      self._step("routine", self.routine_ends)
+      self.step("routine", self.routine_ends)
+    if users:
+      widening.join()
+      self.judge_users(users)
+      users.drop_ballast()
     self._promises.phase = Phase.AFTER
-    self._step("afterwards", self.first_export_is_complete, self.copies_are_whole,
-               *self._strike.afterwards, self.disks_level_off, self.new_keys_live,
-               self.folders_are_whole, self.backup_is_whole, self.restart_works,
-               self.no_write_has_lost, self.nothing_is_to_do)
+    self.step("afterwards", self.first_export_is_complete, self.copies_are_whole,
+              *self._strike.afterwards, self.disks_level_off, self.new_keys_live,
+              self.folders_are_whole, self.backup_is_whole, self.restart_works,
+              self.no_write_has_lost, self.nothing_is_to_do)
 
   def _begin(self, routine: Routine):
-    self._routine = routine(self._site, self._workload, self._seconds())
-    self._step("routine", self.routine_begins)
-
-  def _step(self, step: str, *checks: Check):
-    for check in checks:
-      name = check.__name__
-      try:
-        check(self._seconds())
-        self._say(f"{step}, {name}: ok")
-      except (AssertionError, Refusal) as error:
-        self.failures[f"{step}, {name}"] = error
-        self._say(f"{step}, {name}: FAILED: {error}")
-        verdicts.tell_of_failure(name, error)
-
-  def _seconds(self) -> float:
-    return _SHORT_SECONDS if self.failures else self._patience_seconds
-
-  def _say(self, words: str):
-    print(f"{time.monotonic() - self._began_at:6.1f} s  {words}", flush=True)
+    self._routine = routine(self._site, self._workload, self.seconds())
+    self.step("routine", self.routine_begins)
 
   def success_is_complete(self, _: float):
     """Asks the struck machines alone, so a command may fail. Clients meet the damage first."""
@@ -233,7 +219,7 @@ class Judge:
     return ""
 
   def routine_begins(self, _: float):
-    self._say(next(self._routine))
+    self.say(next(self._routine))
 
   def routine_ends(self, _: float):
     next(self._routine, None)
@@ -246,7 +232,7 @@ class Judge:
         assert machine.is_running and not machine.is_frozen, f"nothing brings {machine} back"
         assert not machine.clock_error_seconds, f"nothing has the clock of {machine} set"
     finally:
-      self._say(f"the operator has done: {', '.join(operator.deeds) or 'nothing'}")
+      self.say(f"the operator has done: {', '.join(operator.deeds) or 'nothing'}")
       operator.end_accident()  # So the last step has something to judge even without advice.
 
   def nobody_visits_the_edge(self, _: float):

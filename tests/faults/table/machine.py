@@ -26,8 +26,9 @@ GROUP = "hub"
 GROUP_FLAG = f"--redis-group={GROUP}"
 _LARGE_DISK_BYTES = 1 << 30
 _LIBRARIES = Path(harness.SLIPSTREAMD).parents[1] / "tests" / "faults"
-_FLAGS = (
-    "--admin-listen=127.0.0.1:0", "--gossip-interval=500ms", f"--expired-grace={GRACE_SECONDS}s",
+DEFAULT_GOSSIP_SECONDS, HASTY_GOSSIP_SECONDS = 1, 0.5
+HASTY_FLAGS = (
+    f"--gossip-interval={HASTY_GOSSIP_SECONDS}s", f"--expired-grace={GRACE_SECONDS}s",
     "--scrub-interval=10s",
     f"--segment-bytes={SEGMENT_BYTES}",
     # So a value can be found in the files, and each read of it meets the disk.
@@ -71,6 +72,7 @@ class Disk:
     """Unless it `is_real`, it is a file system of its own in memory, which can be made small."""
     self._path = path
     self._is_mounted = not is_real
+    self.is_hanging = False
     self.data = path / "data"
     self.troubles = path.with_suffix(".troubles")
     for folder in (path, self.troubles):
@@ -133,7 +135,9 @@ class Disk:
     """No read, write or sync ends meanwhile."""
     with (self.troubles / "stuck").open("wb") as gate:
       fcntl.flock(gate, fcntl.LOCK_EX)
+      self.is_hanging = True
       yield
+    self.is_hanging = False
 
   def set_striped(self, is_striped: bool):
     """Every other stripe of each file cannot be read, though no byte has changed."""
@@ -174,10 +178,12 @@ class Machine(cluster.SecureNode):
     self.client_directory = client_directory
     self.is_frozen = False
     self.has_short_certificate = False
+    self.certificate_ends_at = math.inf
     self.last_words = ""  # Of a start that has failed.
     self._true_clock = true_clock
     preload = f"{self.clock.variables['LD_PRELOAD']} {_LIBRARIES / 'disk_trouble.so'}"
-    super().__init__(str(self.disk.data), client_directory, name=name, flags=(*_FLAGS, *flags),
+    super().__init__(str(self.disk.data), client_directory, name=name,
+                     flags=("--admin-listen=127.0.0.1:0", *flags),
                      variables={**self.clock.variables, "LD_PRELOAD": preload,
                                 "DISK_TROUBLE_DIRECTORY": str(self.disk.troubles)}, **options)
     self.log_path = str(folder / f"{name}.log")

@@ -11,13 +11,13 @@ import time
 from typing import Callable, Iterator
 
 from tests.faults.table.accidents import A_WHILE_SECONDS, SILENT, cause_of, needs
-from tests.faults.table.client import SILENT_SECONDS, Refusal
+from tests.faults.table.client import SILENT_SECONDS, Refusal, refusal_of
 from tests.faults.table.commands import Commands
 from tests.faults.table.judge import Strike
 from tests.faults.table.machine import Machine, wait_until_none
 from tests.faults.table.races import CROWD
 from tests.faults.table.sites import HOUR, SECONDS_MAX, Site, Struck
-from tests.faults.table.workload import DATA, Workload, refusal_of
+from tests.faults.table.workload import DATA, Workload
 from tests.harness.cluster import kv, outcome_of
 
 # A node that has compared its clock with nobody for so long serves as a cut-off one does.
@@ -26,6 +26,8 @@ _UNPROVEN_SECONDS = 2
 _HEAD_START_SECONDS = 0.4
 # How long a client waits whose write is meant to get an answer.
 _ANSWER_SECONDS = 4
+# How long the reads of a disk go on failing after its node has started.
+_MOMENT_SECONDS = 1
 _BY_PREAD = ("--io-uring=off",)  # Else reads pass disk_trouble.cc by.
 
 
@@ -98,6 +100,31 @@ def passing_read_errors(site: Site, workload: Workload) -> Iterator[Strike]:
     machine.disk.set_striped(False)
 
 
+def start_while_reads_fail(site: Site):
+  """The power fails. At the start half of each file cannot be read, though no byte has changed."""
+  for machine in site.struck:
+    machine.kill()
+    machine.disk.set_striped(True)
+  with concurrent.futures.ThreadPoolExecutor(len(site.struck)) as pool:
+    list(pool.map(Machine.boot, site.struck))
+  time.sleep(_MOMENT_SECONDS)  # This is the length of the accident.
+  for machine in site.struck:
+    machine.disk.set_striped(False)
+  for machine in site.struck:
+    if not machine.is_running:
+      machine.boot()  # As its service manager does.
+
+
+def read_errors_at_start(site: Site, workload: Workload) -> Iterator[Strike]:
+  """So it is with shared storage that comes up late. The keys must return without any command."""
+  def all_keys_return(seconds: float):
+    wait_until_none(lambda: workload.broken_copies(site.struck), seconds)
+
+  workload.settle()
+  start_while_reads_fail(site)
+  yield Strike(cause=None, over=[all_keys_return])
+
+
 @contextlib.contextmanager
 def _head_start(site: Site, machine: Machine) -> Iterator[None]:
   """Reconnects a machine that is cut off, a moment after its clients have begun."""
@@ -117,6 +144,7 @@ def _pause(site: Site, workload: Workload, seconds: int):
   with site.cut_off(machine):
     with machine.standing_still(is_suspended=False):
       site.let_time_pass(seconds)
+      workload.leave_backlog()
       race.write_elsewhere()
     with _head_start(site, machine):
       race.run(give_up_seconds=_ANSWER_SECONDS)
@@ -142,6 +170,7 @@ def _suspend(site: Site, workload: Workload):
   race = workload.races.prepare(CROWD)
   race.write_elsewhere()
   with site.struck[0].standing_still(is_suspended=True):
+    workload.leave_backlog()
     race.run()
     site.let_time_pass(A_WHILE_SECONDS)
 
@@ -199,6 +228,7 @@ def _boot_with_a_wrong_clock(site: Site, workload: Workload, error_seconds: int,
   client, key = workload.clients[machine], DATA + b"kept"
   race = workload.races.prepare()
   machine.stop()
+  workload.leave_backlog()
   race.write_elsewhere()
   site.set_clock_error([machine], error_seconds)
 

@@ -29,6 +29,7 @@ def at_a_till(blow: TillAccident, keeps: bool) -> Accident:
     yield strike._replace(afterwards=[the_books_are_right, *strike.afterwards])
 
   accident.__name__ = blow.__name__ + "_with_keep" * keeps
+  accident.__wrapped__ = blow
   accident.needs = Needs(has_till=True, keeps=keeps)
   return accident
 
@@ -107,18 +108,23 @@ def till_loses_a_record(site: Site, workload: Workload, till: Till) -> Strike:
   return Strike(cause_of(site, "", "(stopped|damage)"))
 
 
-def hub_reverts_the_till(site: Site, _: Workload, till: Till) -> Strike:
+def _revert(site: Site, till: Till, name: str, *scope: str):
+  with till.paused():
+    _come_to_rest(site)
+    snapshot = site.entry.type("snapshot", "fetch", str(site.folder / name), "-o", "json")
+  till.sell_some(voids=not scope)
+  with till.paused():
+    _come_to_rest(site)
+  with site.cut_off(site.edge):
+    site.entry.type("snapshot", "revert", snapshot.json["path"], *scope, "--yes",
+                    f"--undo-file={site.folder / name}.undo")
+
+
+def hub_reverts_the_till(site: Site, workload: Workload, till: Till) -> Strike:
   """First the whole hub, then the upload by name, which would bring voided sales back."""
-  for name, scope in (("whole", []), ("upload", [f"--prefix={TILL.decode()}"])):
-    with till.paused():
-      _come_to_rest(site)
-      snapshot = site.entry.type("snapshot", "fetch", str(site.folder / name), "-o", "json")
-    till.sell_some(voids=not scope)
-    with till.paused():
-      _come_to_rest(site)
-    with site.cut_off(site.edge):
-      site.entry.type("snapshot", "revert", snapshot.json["path"], *scope, "--yes",
-                      f"--undo-file={site.folder / name}.undo")
+  with workload.users_at_rest():  # The revert is meant to undo all writes since the snapshot.
+    _revert(site, till, "whole")
+  _revert(site, till, "upload", f"--prefix={TILL.decode()}")
   return Strike(cause=None)
 
 

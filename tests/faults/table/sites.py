@@ -7,7 +7,8 @@ from pathlib import Path
 from typing import Dict, Iterator, List, NamedTuple, Optional, Tuple
 
 from tests import harness
-from tests.faults.table.machine import GROUP_FLAG, Clock, Machine, wait_until_none
+from tests.faults.table.machine import (DEFAULT_GOSSIP_SECONDS, GROUP_FLAG, HASTY_FLAGS,
+                                        HASTY_GOSSIP_SECONDS, Clock, Machine, wait_until_none)
 from tests.faults.table.name_server import NameServer
 from tests.harness import cluster
 from tests.harness.cluster import kv
@@ -43,6 +44,8 @@ class Needs(NamedTuple):
   has_till: bool = False  # The edge uploads TILL too.
   keeps: bool = False  # The hub keeps the history of that.
   has_group: bool = False  # The voters are one Redis group.
+  has_sites: bool = False  # Each voter is a Redis group of its own.
+  has_defaults: bool = False  # The daemons have default settings, and there is no edge.
 
 
 def _tasks_of(machines: List[Machine]) -> List[Tuple[Machine, str]]:
@@ -61,6 +64,8 @@ class Site(contextlib.ExitStack):
     super().__init__()
     self.folder, self.kind, self._needs = folder, kind, needs
     self.keeps = needs.keeps
+    self.gossip_seconds = DEFAULT_GOSSIP_SECONDS if needs.has_defaults else HASTY_GOSSIP_SECONDS
+    self.edge: Optional[Machine] = None
     self._prefixes = _PREFIXES + (_TILL_FLAG,) * needs.has_till
     self.clock = Clock(str(folder / "true.clock"))
     self.voters: List[Machine] = []
@@ -76,7 +81,8 @@ class Site(contextlib.ExitStack):
     leader = self.find_leader()
     self.entry = leader if self.kind != Struck.VOTER else next(
         voter for voter in self.voters if voter is not leader)
-    self._start_edge()
+    if not self._needs.has_defaults:
+      self._start_edge()
     self.struck = {Struck.EDGE: [self.edge], Struck.ALL: self.voters}.get(self.kind, [self.entry])
     self.sound_voters = [voter for voter in self.voters if voter not in self.struck]
     if self._needs.disk_bytes:
@@ -97,6 +103,10 @@ class Site(contextlib.ExitStack):
 
   def links_of(self, machine: Machine) -> List[Relay]:
     return [link for ends, link in self._links.items() if machine.name in ends]
+
+  def peer_links_of(self, machine: Machine) -> List[Relay]:
+    return [link for ends, link in self._links.items()
+            if machine.name in ends and "shop" not in ends]
 
   @contextlib.contextmanager
   def cut_off(self, machine: Machine) -> Iterator[None]:
@@ -157,6 +167,7 @@ class Site(contextlib.ExitStack):
     """The machine reads its directory again by itself."""
     self._cert("renew", self._tls(machine.name), f"--valid-for={seconds}s")
     machine.has_short_certificate = seconds < _CERTIFICATE_SECONDS
+    machine.certificate_ends_at = self.clock.now() + seconds
 
   def wait_for_votes(self):
     for voter in self.voters:
@@ -179,6 +190,7 @@ class Site(contextlib.ExitStack):
   def _make_certificates(self, names: List[str]):
     # They are old and last long, so that a wrong clock is not also an accident of certificates.
     self.clock.set(-30 * DAY)
+    self._certificates_end_at = self.clock.now() + _CERTIFICATE_SECONDS
     self._cert("init")
     for kind, name, *flags in (("client", "admin", "--role=admin"),
                                ("client", "shop", *self._prefixes),
@@ -189,8 +201,10 @@ class Site(contextlib.ExitStack):
     self.clock.set(0)
 
   def _add(self, name: str, client_directory: Optional[str], *flags: str, **options) -> Machine:
+    flags = (*(() if self._needs.has_defaults else HASTY_FLAGS), *flags, *self._needs.flags)
     machine = Machine(self.folder, name, client_directory, self.clock, self._needs.has_real_disks,
-                      (*flags, *self._needs.flags), **options)
+                      flags, **options)
+    machine.certificate_ends_at = self._certificates_end_at
     self.callback(machine.disk.close)
     self.callback(machine.discard)
     self.machines.append(machine)
@@ -203,6 +217,7 @@ class Site(contextlib.ExitStack):
 
   def _add_voter(self, name: str, *flags: str, **options) -> Machine:
     flags += (GROUP_FLAG,) * self._needs.has_group
+    flags += (f"--redis-group={name}",) * self._needs.has_sites
     return self._add(name, self._tls("admin"), f"--tls-dir={self._tls(name)}",
                      "--redis-listen=127.0.0.1:0", RULES, *flags, **options)
 

@@ -1,15 +1,17 @@
 """The one workload of all cells. A new feature is a line in HUB_FEATURES or in EDGE_FEATURES."""
 
+import contextlib
 import itertools
-from typing import Callable, Dict, List, Optional
+from typing import Callable, ContextManager, Dict, List, Optional
 
-from tests.faults.table.client import SESSIONS, Client, Refusal
+from tests.faults.table.client import SESSIONS, Client, Refusal, refusal_of
 from tests.faults.table.folder import Folder
 from tests.faults.table.machine import GRACE_SECONDS, Machine, wait_until_none
 from tests.faults.table.promises import Loss, Phase, Promises
 from tests.faults.table.races import Races
 from tests.faults.table.sites import DOWNLOAD, HOUR, SECONDS_MAX, UPLOAD, Site
 from tests.faults.table.till import Till
+from tests.faults.table.users import Users
 from tests.harness import cluster
 from tests.harness.cluster import kv, kv_grpc
 
@@ -20,6 +22,8 @@ HELD_LOCK = DATA + b"lock/held"
 PRECIOUS = (DATA + b"precious", DOWNLOAD + b"precious", UPLOAD + b"precious")
 # Rounds delete the keys of the stock one by one, as far as those go.
 _DOOMED_COUNT = 20
+# How long the struck voter takes to fetch what the plain users leave it.
+BACKLOG_SECONDS = 6
 
 # Each gets a client and the number of the round. Some write the same key in all rounds.
 HUB_FEATURES: Dict[str, Callable[[Client, int], object]] = {
@@ -48,20 +52,11 @@ def _fail(words: str):
   raise AssertionError(words)
 
 
-def refusal_of(call: Callable, *arguments, **options) -> str:
-  """Returns why the call was refused, or else nothing."""
-  try:
-    call(*arguments, **options)
-  except Refusal as refusal:
-    return str(refusal)
-  return ""
-
-
 class Workload:
   """Its rounds run one at a time, so it knows which write of a key was the last."""
 
-  def __init__(self, site: Site, loss: Loss):
-    self._site = site
+  def __init__(self, site: Site, loss: Loss, users: Optional[Users]):
+    self._site, self.users = site, users
     self.promises = Promises(site.clock, loss)
     self.clients: Dict[Machine, Client] = {}
     for machine in site.machines:
@@ -88,8 +83,20 @@ class Workload:
       hub.save_session(SESSIONS + name, HOUR)
     assert hub.lock(HELD_LOCK, HOUR)
     self.write_bulk()
+    for key, value in (self.users.lay_in_stock() if self.users else {}).items():
+      self.promises.note(key, value, is_acknowledged=True)
     self.settle()
     self.promises.phase = Phase.BEFORE
+    if self.users:
+      self.users.start()
+
+  def users_at_rest(self) -> ContextManager[None]:
+    return self.users.at_rest() if self.users else contextlib.nullcontext()
+
+  def leave_backlog(self):
+    """An accident calls it if its machine is back before the judge begins."""
+    if self.users:
+      self.users.leave_backlog(BACKLOG_SECONDS)
 
   def write_bulk(self):
     """Writes a segment's worth of keys that live for an hour, at the side that is struck."""

@@ -63,11 +63,15 @@ func contextFor(timeout *seconds) (context.Context, context.CancelFunc) {
 }
 
 func (o *operations) open(r request) error {
-	db, err := slipstream.New(slipstream.Config{
-		Endpoints: r.Endpoints, TLSDir: r.TLSDir, Level: r.Level, Timeout: r.Timeout.duration(),
+	config := slipstream.Config{
+		Endpoints: r.Endpoints, TLSDir: r.TLSDir, Level: r.Level,
 		NoSessionToken: r.SessionToken != nil && !*r.SessionToken,
 		AllowBehind:    r.AllowBehind != nil && *r.AllowBehind,
-	})
+	}
+	if r.Timeout != nil {
+		config.Timeout = r.Timeout.duration()
+	}
+	db, err := slipstream.New(config)
 	o.db.Store(db)
 	return err
 }
