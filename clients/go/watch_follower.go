@@ -15,8 +15,8 @@ const (
 	// better one.
 	surveyInterval = 5 * time.Second
 	surveyTimeout  = 2 * time.Second
-	// patience is how long a watch that has caught up bears with an incomplete node.
-	patience = time.Second
+	// incompletePatience is how long a watch that has caught up bears with an incomplete node.
+	incompletePatience = time.Second
 )
 
 // A follower takes one watch from node to node, by the rules of docs/watch.md. It belongs to the
@@ -172,7 +172,8 @@ func (f *follower) findsUnfit(response *pb.WatchResponse) bool {
 	if f.incompleteSince.IsZero() {
 		f.incompleteSince = time.Now()
 	}
-	return response.CutOff || f.maker.isCatchingUp || time.Since(f.incompleteSince) >= patience
+	hasLasted := time.Since(f.incompleteSince) >= incompletePatience
+	return response.CutOff || f.maker.isCatchingUp || hasLasted
 }
 
 // deletedKeys asks the watch's node, in a side call, which keys were deleted since the program's
