@@ -130,9 +130,10 @@ class DamageTest(IncompleteTestCase):
       return replies.readline()
 
     self.assertEqual(ask(b"KEYS b*"), b"*0\r\n")
-    for command in (b"KEYS *", b"SCAN 0", b"DBSIZE", b"FLUSHDB"):
+    for command in (b"KEYS *", b"SCAN 0", b"DBSIZE"):
       self.assertRegex(ask(command), rb"^-.*damaged", command)
-    self.expect(OK, node, "delete", "p/k")
+    self.assertEqual(ask(b"FLUSHDB"), b"+OK\r\n")
+    self.expect(NOT_FOUND, node, "get", "p/k")
     self.assertEqual(ask(b"DBSIZE"), b":0\r\n")
 
   def test_a_watch_warns_and_gives_the_key_when_it_can_be_read_again(self):

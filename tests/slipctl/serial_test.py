@@ -119,7 +119,7 @@ class NodeTest(SlipctlTestCase):
     refused = self.expect(UNREACHABLE, alone, "incr", "n", SERIAL, "--timeout=2s")
     self.assertIn("nothing was written", refused.error)
     self.expect(OK, [alone, self.node], "incr", "n", SERIAL, "--timeout=4s")
-    self.expect(NOT_FOUND, alone, "get", "n")
+    self.expect(NOT_FOUND, alone, "get", "n", "--allow-behind")
 
   def test_what_a_node_finds_wrong_is_told_as_it_is(self):
     invalid = fake_node.refuse(grpc.StatusCode.INVALID_ARGUMENT, "wrong", "MESSAGE_INVALID")
