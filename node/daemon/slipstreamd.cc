@@ -3,7 +3,6 @@
 
 #include <unistd.h>
 
-#include <algorithm>
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
@@ -37,6 +36,7 @@
 #include "node/daemon/daemon_events.h"
 #include "node/daemon/daemon_flags.h"
 #include "node/daemon/daemon_options.h"
+#include "node/daemon/hub_healing.h"
 #include "node/daemon/log.h"
 #include "node/daemon/mirror_log.h"
 #include "node/daemon/queued_stream.h"
@@ -86,18 +86,6 @@ absl::string_view HintFor(const absl::Status& status) {
     return "; name --peers that have the data, or accept the loss with --accept-data-loss";
   }
   return "";
-}
-
-// An edge without peers has all that is left of its lost records once its mirrors follow the hub.
-void EndLossByHub(ReplicaStore& store, absl::Span<const MirrorReport> reports, Log& log) {
-  if (!store.lacks_records() || store.members().saved()->epoch.seats.size() > 1) return;
-  const auto is_compared = [](const MirrorReport& report) {
-    return report.phase == MirrorPhase::kFollowing && report.problem.ok() &&
-           report.gap_cause != GapCause::kLostRecords;
-  };
-  if (reports.empty() || !std::ranges::all_of(reports, is_compared)) return;
-  if (const absl::Status ended = store.loss().End(); !ended.ok())
-    log.Write(LogLevel::kWarning, "damage", "the loss stays open", {{"error", ended.ToString()}});
 }
 
 // Says why the daemon does not start: in one line, or one for each fault of its configuration.
@@ -283,7 +271,10 @@ DaemonEvent ServeUntilTold(Server& server, ParsedFlags flags, const ReadFlags& r
     LogEvents(redis.Look(server.serving(), SteadyNow()), log);
     if (const Edge* const edge = server.serving().edge) {
       const std::vector<MirrorReport> reports = edge->Reports();
-      EndLossByHub(server.replica().store(), reports, log);
+      if (const absl::Status ended = EndLossByHub(server.replica(), reports, WallNow());
+          !ended.ok())
+        log.Write(LogLevel::kWarning, "damage", "the loss stays open",
+                  {{"error", ended.ToString()}});
       LogEvents(mirrors.Look(reports, SteadyNow()), log);
       LogEvents(mirrors.LookAtCertificate(*edge, WallNow()), log);
     }

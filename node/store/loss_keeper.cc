@@ -89,9 +89,10 @@ std::string LossKeeper::InWords() const {
           ? "its log is damaged"
           : absl::StrCat("its disk fails to read ", page_count * storage::kPageBytes >> 10,
                          " KiB of its log, which it keeps trying; mend the disk first");
-  return absl::StrCat("about ", lost_record_count(), " of this node's records are missing, as ",
-                      cause, ". A whole voter or a hub heals that. If none is left, give them up ",
-                      "with `slipctl accept-loss ", id(), "`");
+  return absl::StrCat(
+      "about ", lost_record_count(), " of this node's records are missing, as ", cause,
+      ". A whole voter heals that, or a hub if all keys here are mirrored. Else give them up ",
+      "with `slipctl accept-loss ", id(), "`");
 }
 
 }  // namespace slipstream::node

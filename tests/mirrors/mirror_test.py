@@ -4,6 +4,7 @@
 import concurrent.futures
 import os
 import pathlib
+import re
 import shutil
 import signal
 import struct
@@ -340,6 +341,31 @@ class GuardTest(HubAndEdgeTestCase):
     self.edge.stop()
     self.assertEqual(values(self.edge.start(), b"config/"),
                      {**self.CONFIG, b"config/lost": noise(400)})
+
+  def loss_of_edge(self) -> list:
+    return re.findall(r"`slipctl accept-loss (\w+)`", self.edge.slipctl("status").text)
+
+  def lose_and_compare(self):
+    self.edge.kill()
+    harness.damage(self.edge, b"shop/a" + self.SHOP[b"shop/a"])
+    wait_for_problem(self.edge.start(), b"shop/", "has lost data")
+    self.assertTrue(self.loss_of_edge())
+    wait_until_none(lambda: "mirror_stopped" not in self.edge.log())
+    before = len(self.edge.log())
+    self.ctl(self.edge, "mirror", "resume")
+    # The daemon judges the loss just before it tells of its mirrors.
+    wait_until_none(lambda: not re.search("upload.*has caught up", self.edge.log()[before:]))
+
+  def test_the_hub_ends_the_loss_of_an_edge_that_mirrors_all_its_keys(self):
+    self.lose_and_compare()
+    wait_until_none(self.loss_of_edge)
+
+  def test_only_an_operator_ends_the_loss_of_an_edge_with_local_keys(self):
+    self.edge.put(b"local")
+    self.lose_and_compare()
+    (loss,) = self.loss_of_edge()
+    self.ctl(self.edge, "accept-loss", loss)
+    self.assertFalse(self.loss_of_edge())
 
   def test_an_empty_or_other_hub_empties_no_edge(self):
     self.hub.stop()
