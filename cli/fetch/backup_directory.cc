@@ -200,7 +200,8 @@ absl::StatusOr<std::string> BackupDirectory::Name(const storage::SnapshotFile& f
       absl::StrCat(path, " is there already: does the node's clock stand still?"));
 }
 
-absl::Status BackupDirectory::Prune(const node::SnapshotInfo& fetched, uint32_t keep_count,
+absl::Status BackupDirectory::Prune(const node::SnapshotInfo& fetched, Keys keys,
+                                    uint32_t keep_count,
                                     absl::FunctionRef<void(const std::string& path)> removed) {
   if (fetched.was_forced()) return absl::OkStatus();
   uint32_t kept_count = 1;
@@ -216,6 +217,11 @@ absl::Status BackupDirectory::Prune(const node::SnapshotInfo& fetched, uint32_t 
     }
     if (const std::string why = WhyStillNeeded(fs_, succession); !why.empty()) {
       Warn(absl::StrCat(Escape(info.path), " is not pruned: ", why));
+      continue;
+    }
+    if (keys == Keys::kSomeMissing && !info.was_forced() &&
+        info.file.header.lost_record_count == 0) {
+      Warn(absl::StrCat(Escape(info.path), " is not pruned: the new snapshot may lack keys"));
       continue;
     }
     const std::string name = std::filesystem::path(info.path).filename();

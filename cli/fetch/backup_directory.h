@@ -50,7 +50,9 @@ class BackupDirectory {
   // `fetched` may lack stays beyond the count, with a warning, and so does one that holds a
   // directory of the user's. What cannot be removed gets a warning too, and the next Open tries
   // again.
-  absl::Status Prune(const node::SnapshotInfo& fetched, uint32_t keep_count,
+  // If the node has said that keys are missing, only snapshots go that lack some too.
+  enum class Keys { kAll, kSomeMissing };
+  absl::Status Prune(const node::SnapshotInfo& fetched, Keys keys, uint32_t keep_count,
                      absl::FunctionRef<void(const std::string& path)> removed);
 
  private:

@@ -67,9 +67,11 @@ absl::StatusOr<ExitCode> FetchAction::Run(Session& session) const {
   if (!fetched.info.was_forced()) WarnIfIncomplete(fetched.info, session.error);
   std::vector<std::string> pruned;
   const auto note = [&pruned](const std::string& each) { pruned.push_back(each); };
-  const bool prunes = keep_count != 0 && fetched.completeness.Check().ok();
-  const absl::Status status =
-      prunes ? (*directory)->Prune(fetched.info, keep_count, note) : absl::OkStatus();
+  const auto keys = fetched.completeness.Check().ok() ? BackupDirectory::Keys::kAll
+                                                      : BackupDirectory::Keys::kSomeMissing;
+  const absl::Status status = keep_count == 0
+                                  ? absl::OkStatus()
+                                  : (*directory)->Prune(fetched.info, keys, keep_count, note);
   ShowFetched(fetched, pruned, session);
   if (!status.ok()) {
     return absl::UnknownError(absl::StrCat(

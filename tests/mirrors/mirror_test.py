@@ -343,7 +343,7 @@ class GuardTest(HubAndEdgeTestCase):
                      {**self.CONFIG, b"config/lost": noise(400)})
 
   def loss_of_edge(self) -> list:
-    return re.findall(r"`slipctl accept-loss (\w+)`", self.edge.slipctl("status").text)
+    return re.findall(r"`slipctl\s+accept-loss\s+(\w+)`", self.ctl(self.edge, "status").text)
 
   def lose_and_compare(self):
     self.edge.kill()

@@ -6,7 +6,7 @@ import re
 
 from tests import harness
 from tests.harness import wait_until
-from tests.slipctl.fixture import NOT_FOUND, OK, UNREACHABLE, SlipctlTestCase
+from tests.slipctl.fixture import NOT_FOUND, OK, UNREACHABLE, SlipctlTestCase, slipctl
 
 ROTTEN = "about to rot"
 
@@ -14,7 +14,7 @@ ROTTEN = "about to rot"
 class LostRecordsTest(SlipctlTestCase):
 
   def loss_of(self, node: harness.Daemon) -> list:
-    return re.findall(r"`slipctl accept-loss (\w+)`", node.slipctl("status").text)
+    return re.findall(r"`slipctl\s+accept-loss\s+(\w+)`", slipctl(node, "status").text)
 
   def damage(self, nodes):
     for node in nodes:
@@ -45,7 +45,7 @@ class LostRecordsTest(SlipctlTestCase):
     self.expect(OK, nodes, "snapshot", "fetch", backups, "--keep=1", "--allow-behind")
     self.assertTrue(pathlib.Path(good).exists())
 
-    self.assertIn("is another", nodes[0].slipctl("accept-loss", "0" * 16).error)
+    self.assertIn("is another", slipctl(nodes[0], "accept-loss", "0" * 16).error)
     (loss,) = self.loss_of(nodes[2])
     self.assertIn(nodes[2].endpoint, self.expect(OK, nodes, "accept-loss", loss).text)
     wait_until(lambda: not any(map(self.loss_of, nodes)), what="that node has healed the others")

@@ -134,15 +134,15 @@ class ClusterTest(SnapshotTestCase):
     shutil.rmtree(empty.directory)
     empty.start()
     refused = self.expect(UNREACHABLE, [empty, full], "snapshot", "save", self.path("backup"))
-    self.assertRegex(refused.error, rf"{empty.endpoint}: .*recovering.*\n.*--allow-behind "
+    self.assertRegex(refused.error, rf"{empty.endpoint}: .*new data directory.*\n.*--allow-behind "
                      r"\(NODE_BEHIND\)\n$")
     self.assertFalse(os.path.exists(self.path("backup")))
-    self.assertIn("recovering", empty.status()["backup"]["problem"])
+    self.assertIn("new data directory", empty.status()["backup"]["problem"])
 
     forced = self.save(empty, "--allow-behind")
     for arguments in (["verify", forced], ["list", self.path("backup")],
                       ["restore", forced, "--data-dir", self.path("new")]):
-      self.assertRegex(self.offline(OK, *arguments).error, "may lack keys.*recovering")
+      self.assertRegex(self.offline(OK, *arguments).error, "may lack keys.*new data directory")
     self.assertEqual(empty.status()["backup"]["last_at_ms"], 0)
 
     # A new node that meets nobody, and a member whose peer is merely down.
