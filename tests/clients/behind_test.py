@@ -130,7 +130,8 @@ class BlankNodeTest(BehindTestCase):
   def test_a_watch_moves_to_the_next_endpoint(self):
     db = self.client(self.blank, self.filled())
     db.watch(name="w", present=True, progress=True)
-    self.assertEqual(self.events_until(db, "current", ""), [("put", key) for key in KEYS])
+    # They come as changes since the token of the first node, and so in any order.
+    self.assertCountEqual(self.events_until(db, "current", ""), [("put", key) for key in KEYS])
 
 
 class SpoiledAnswerTest(BehindTestCase):

@@ -140,7 +140,7 @@ class DamageTest(IncompleteTestCase):
     node = self.damaged()
     watch = Running(self, node, "watch", "--prefix=p/", "--present")
     watch.until("p/z")
-    watch.until("slipctl status names them", "error")
+    watch.until("this node cannot read some keys", "error")
     harness.damage(node, b"a" + bytes([ROTTEN.encode()[1] ^ 1]) + ROTTEN.encode()[2:])
     watch.until(ROTTEN)
     watch.until("nothing is missing", "error")
