@@ -36,7 +36,7 @@ class Lookout:
     voters = [machine for machine in site.machines if machine is not site.edge]
     lonely = {voter for voter in voters if self._is_barred(voter)}
     # The relays are threads of this process, so they stand still when it does.
-    if now - self._looked_at > LOOK_SECONDS + site.gossip_seconds / 2:
+    if now - self._looked_at > LOOK_SECONDS + site.gossip_seconds:
       self.stalled_seconds += now - self._looked_at
       lonely.update(filter(site.peer_links_of, voters))
     for voter in voters:
