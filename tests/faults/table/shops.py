@@ -9,7 +9,7 @@ from tests.faults.table.machine import wait_until_none
 from tests.faults.table.sites import SECONDS_MAX, TILL, Needs, Site
 from tests.faults.table.till import COUNTER, Till
 from tests.faults.table.workload import Workload
-from tests.harness.cluster import admin
+from tests.harness.cluster import admin, outcome_of
 
 TillAccident = Callable[[Site, Workload, Till], Strike]
 
@@ -75,7 +75,10 @@ def till_gets_a_new_disk_offline(site: Site, workload: Workload, till: Till) -> 
   site.edge.disk.replace()
   with site.cut_off(site.edge):
     site.edge.boot()
-    till.sell_some()
+    outcome = outcome_of(site.edge.get, COUNTER)
+    assert outcome == "MIRROR_INCOMPLETE", f"a new disk says {outcome} of the counter"
+    with till.counting_from_nothing():
+      till.sell_some()
   # Only the hub can tell a new disk that its uploads are not empty.
   wait_until_none(lambda: [each.prefix for each in site.edge.report().mirrors
                            if each.phase == admin.MIRROR_PHASE_CONNECTING], SECONDS_MAX)

@@ -32,6 +32,7 @@ class Till:
     self.taken: Set[bytes] = set()  # The values that the operator has taken from SET_ASIDE.
     self._sale_count = self._voids_until = 0
     self._serial_numbers = itertools.count()
+    self._allows_behind = False
     self._turn = threading.Lock()
     self._closing = threading.Event()
     self._work = site.enter_context(concurrent.futures.ThreadPoolExecutor(1)).submit(self._run)
@@ -47,6 +48,13 @@ class Till:
   def paused(self) -> Iterator[None]:
     with self._turn:
       yield
+
+  @contextlib.contextmanager
+  def counting_from_nothing(self) -> Iterator[None]:
+    """It accepts the edge's own copy meanwhile, although that may lack what the hub has."""
+    self._allows_behind = True
+    yield
+    self._allows_behind = False
 
   def forget_unsent(self):
     """For a disk that is lost: the sales and voids that lay only on it. The till is paused."""
@@ -103,15 +111,17 @@ class Till:
         return
 
   def _read(self, key: bytes) -> Optional[bytes]:
+    request = kv.GetRequest(key=key, allow_behind=self._allows_behind)
     try:
-      return self._site.edge.kv.Get(kv.GetRequest(key=key), timeout=_CALL_SECONDS).value
+      return self._site.edge.kv.Get(request, timeout=_CALL_SECONDS).value
     except grpc.RpcError as error:
       if reason_of(error) != "KEY_NOT_FOUND":
         raise
       return None
 
   def _write_if(self, precondition: kv.Precondition, operation: kv.Operation):
-    request = kv.TransactRequest(preconditions=[precondition], operations=[operation])
+    request = kv.TransactRequest(preconditions=[precondition], operations=[operation],
+                                 allow_behind=self._allows_behind)
     self._site.edge.kv.Transact(request, timeout=_CALL_SECONDS)
 
   @staticmethod
