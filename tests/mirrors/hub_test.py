@@ -292,7 +292,9 @@ class RolloutTest(HubTestCase):
     edge = self.start_edge()
     self.assertEqual(cluster.outcome_of(edge.get, b"config/a"), "MIRROR_INCOMPLETE")
     self.assertEqual(cluster.outcome_of(values, edge, b"con"), "MIRROR_INCOMPLETE")
-    refusal = self.ctl(edge, "get", "config/a", code=4).error
+    refusal, hint_count = re.subn(r"\n.*--allow-behind", "",
+                                  self.ctl(edge, "get", "config/a", code=4).error)
+    self.assertEqual(hint_count, 1)  # The other two commands have no such flag.
     for command in ("explain", "prove"):
       self.assertEqual(self.ctl(edge, command, "config/a", code=4).error, refusal)
     edge.put(b"shop/a")
