@@ -25,9 +25,14 @@ void Network::MendAll() {
   clogs_.clear();
 }
 
-void Network::SendOnce(Endpoint from, Endpoint to, Delivery deliver) {
-  scheduler_->After(Delay(from, to), [this, from, to, deliver = std::move(deliver)] {
-    if (cuts_.count({from, to}) == 0) deliver();
+void Network::SendOnce(Endpoint from, Endpoint to, Delivery deliver, int resent_count) {
+  // By then a call to a member that is out of reach has timed out.
+  constexpr int kResentCountMax = 10;
+  const absl::Duration pause = resent_count == 0 ? absl::ZeroDuration() : kResendPause;
+  scheduler_->After(pause + Delay(from, to), [=, this, deliver = std::move(deliver)] {
+    if (cuts_.count({from, to}) == 0) return deliver();
+    if (options_.resends && resent_count < kResentCountMax)
+      SendOnce(from, to, deliver, resent_count + 1);
   });
 }
 

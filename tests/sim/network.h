@@ -24,7 +24,11 @@ struct NetworkOptions {
   absl::Duration delay_max = absl::Milliseconds(2);
   double tail = 0;  // Fraction that take up to delay_tail_max.
   absl::Duration delay_tail_max = absl::ZeroDuration();
+  // As TCP does, it tries again what has met a cut link, or a machine that is silent.
+  bool resends = false;
 };
+
+inline constexpr absl::Duration kResendPause = absl::Seconds(1);
 
 enum class Duplicates { kNever, kPossible };
 
@@ -37,11 +41,12 @@ class Network {
   Network(Scheduler* scheduler, base::Random rng) : scheduler_(scheduler), rng_(rng) {}
 
   void set_options(const NetworkOptions& options) { options_ = options; }
+  bool resends() const { return options_.resends; }
 
   // Calls `deliver` when the message arrives: once, never, or twice if that is possible.
   void Send(Endpoint from, Endpoint to, Duplicates duplicates, Delivery deliver);
 
-  // Cuts one direction of a link. What is under way on it is lost.
+  // Cuts one direction of a link. What is under way on it is lost, unless it is resent.
   void Cut(Endpoint from, Endpoint to) { cuts_.insert({from, to}); }
   void Mend(Endpoint from, Endpoint to) { cuts_.erase({from, to}); }
   // Adds a delay to one direction of a link; zero ends it.
@@ -49,7 +54,7 @@ class Network {
   void MendAll();
 
  private:
-  void SendOnce(Endpoint from, Endpoint to, Delivery deliver);
+  void SendOnce(Endpoint from, Endpoint to, Delivery deliver, int resent_count = 0);
   absl::Duration Delay(Endpoint from, Endpoint to);
 
   Scheduler* const scheduler_;

@@ -108,8 +108,12 @@ void NodeHost::OnRequest(size_t from, const node::PeerCaller& caller, uint64_t l
                          node::CallId call_id, size_t kind, const std::string& bytes) {
   if (!is_up()) {
     // Sometimes the machine is there to say so, sometimes it is not.
-    if (rng_.OneIn(2)) SendResponse(from, life, call_id, Refusal(kind));
-    return;
+    if (rng_.OneIn(2)) return SendResponse(from, life, call_id, Refusal(kind));
+    if (!world_->network.resends()) return;
+    return world_->scheduler.After(kResendPause, [=, this] {
+      world_->network.Send(from, index_, Duplicates::kNever,
+                           [=, this] { OnRequest(from, caller, life, call_id, kind, bytes); });
+    });
   }
   RunUnpaused(life_, [this, from, caller, life, call_id, kind, bytes] {
     const auto request = node::DecodeRequest(kind, bytes);

@@ -266,7 +266,8 @@ SimulationConfig DrawPlainConfig(base::Random& rng) {
     }
     config.nodes.push_back(node);
   }
-  config.network = {.duplicate = 0.01, .delay_max = absl::Milliseconds(1 + rng.Below(10))};
+  config.network = {
+      .duplicate = 0.01, .delay_max = absl::Milliseconds(1 + rng.Below(10)), .resends = true};
   return config;
 }
 

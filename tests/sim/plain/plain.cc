@@ -41,13 +41,13 @@ class Run {
     Found();
     // By the number of the seed, so that any few seeds have their share.
     const Accidents::Kind* kind = &Accidents::KindOf(result_.seed);
-    for (; result_.fault_count < kAccidentCount && !HasFailed(); ++result_.fault_count) {
+    const uint64_t accident_count = !kind->may_linger && rng_.OneIn(4) ? 2 : 1;
+    for (; result_.fault_count < accident_count && !HasFailed(); ++result_.fault_count) {
       users_.set_rest(false);
       RunFor(kNewsTime * (1 + rng_.Fraction()));
       accidents_.Strike(*kind);
       absl::StrAppend(&story_, "; ", kind->name, " at node ", accidents_.victim());
       Recover();
-      if (kind->may_linger) break;
       kind = &Accidents::KindOf(rng_.Next());
     }
     result_.operation_count = users_.answered_count();
@@ -60,7 +60,6 @@ class Run {
   }
 
  private:
-  static constexpr uint64_t kAccidentCount = 2;
   static constexpr int kFirstLoadCount = 30;
   static constexpr absl::Duration kPatience = absl::Seconds(90);
   static constexpr absl::Duration kStep = absl::Milliseconds(250);
