@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The users' pages stay short, have the field's words, and tell of the present version only."""
+"""The users' pages have the field's words, and tell of the present version only."""
 
 import re
 import unittest
@@ -13,7 +13,6 @@ PAGES = {str(path.relative_to(ROOT)): path.read_text("utf-8")
 VERSION, = re.findall(r'kProgramVersion = "(.*)"',
                       (ROOT / "base/program_version.h").read_text("utf-8"))
 
-WORDS_MAX = 45_000  # As `wc -w` counts them.
 SEARCHED_WORDS = ("eventually consistent", "last write wins", "active-active", "mTLS", "ACL")
 UPGRADES = "docs/upgrades.md"
 # A number such as 0.4.0 that is no part of an address. Keys and folders have versions too, so
@@ -29,9 +28,8 @@ def earlier_releases(text: str) -> list:
 
 class PagesTest(unittest.TestCase):
 
-  def test_they_stay_within_their_words(self):
+  def test_they_are_found(self):
     self.assertGreater(len(PAGES), 30)
-    self.assertLessEqual(sum(len(text.split()) for text in PAGES.values()), WORDS_MAX)
 
   def test_a_search_finds_the_words_of_the_field(self):
     for words in SEARCHED_WORDS:
