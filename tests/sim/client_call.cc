@@ -17,6 +17,7 @@
 #include "node/read/quarantine.h"
 #include "node/service/consistency.h"
 #include "node/service/group_run.h"
+#include "node/service/held_orphans.h"
 #include "node/service/host.h"
 #include "node/service/key_calls.h"
 #include "node/service/operation.h"
@@ -304,8 +305,10 @@ class ClientCall : public CallHost, public node::Client {
     SLIP_CHECK(!token.empty() || !request_.deleted_prefix.empty());
     if (token.empty()) versions_.clear();
     const gossip::Token parsed = gossip::ParseToken(token).value();
+    // It names an orphan together with its holder.
+    const gossip::Token named = node::ResolveHolders(host_.replica(), parsed).writes;
     for (const auto& [key, version] : versions_) {
-      if (host_.replica().store().ledger().Implies(parsed, {version})) continue;
+      if (host_.replica().store().ledger().Implies(named, {version})) continue;
       world_.failures.Report("session", absl::StrCat("node ", host_.index(), " tells of ", key,
                                                      ", and its token does not"));
     }
