@@ -75,7 +75,7 @@ TEST_F(BackupProblemTest, AMemberWhosePeersAreDownHasNoneEvenAfterARestart) {
   EXPECT_OK(Check(0));
 }
 
-TEST_F(BackupProblemTest, AMemberWithANewDiskIsRecoveringUntilItHasCaughtUp) {
+TEST_F(BackupProblemTest, AMemberWithANewDiskHasOneUntilItHasCaughtUp) {
   cluster_.Put(0, "key", "v");
   cluster_.Run(absl::Seconds(5));
   cluster_.Kill(2);
@@ -83,7 +83,7 @@ TEST_F(BackupProblemTest, AMemberWithANewDiskIsRecoveringUntilItHasCaughtUp) {
   cluster_.Isolate(2, true);
   cluster_.Start(2);
   cluster_.Run(absl::Seconds(20));
-  EXPECT_THAT(Check(2), StatusIs(absl::StatusCode::kUnavailable, HasSubstr("recovering")));
+  EXPECT_THAT(Check(2), StatusIs(absl::StatusCode::kUnavailable, HasSubstr("new data directory")));
   EXPECT_EQ(base::ReasonOf(Check(2)), kReasonNodeBehind);
   cluster_.Isolate(2, false);
   cluster_.Run(absl::Seconds(20));
@@ -95,12 +95,14 @@ TEST_F(BackupProblemTest, AMemberThatHasMissedMuchForLongIsFarBehind) {
               StatusIs(absl::StatusCode::kUnavailable, HasSubstr("far behind")));
 }
 
-TEST_F(BackupProblemTest, ABurstOfWritesIsNone) {
-  EXPECT_OK(CheckOnReturn(kBehindTimeMax / 4, 2 * kBehindKeysMax));
+TEST_F(BackupProblemTest, AMemberThatHasMissedABurstIsCatchingUp) {
+  EXPECT_THAT(CheckOnReturn(kBehindTimeMax / 4, 2 * kBehindKeysMax),
+              StatusIs(absl::StatusCode::kUnavailable, HasSubstr("catching up")));
 }
 
-TEST_F(BackupProblemTest, AFewKeysAreNone) {
-  EXPECT_OK(CheckOnReturn(2 * kBehindTimeMax, kBehindKeysMax / 4));
+TEST_F(BackupProblemTest, SoIsOneThatHasMissedAFewKeys) {
+  EXPECT_THAT(CheckOnReturn(2 * kBehindTimeMax, kBehindKeysMax / 4),
+              StatusIs(absl::StatusCode::kUnavailable, HasSubstr("catching up")));
 }
 
 }  // namespace
