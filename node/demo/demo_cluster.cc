@@ -198,7 +198,10 @@ void DemoCluster::SetLinks() {
 bool DemoCluster::HaveMet() const {
   for (const Node& node : nodes_) {
     if (node.server == nullptr) continue;
-    for (const MemberState& member : node.server->replica().cluster().members) {
+    const auto& cluster = node.server->replica().cluster();
+    // A partition would leave such a node without an answer for an absent key.
+    if (cluster.is_blank) return false;
+    for (const MemberState& member : cluster.members) {
       if (!member.reachable) return false;
     }
   }
