@@ -234,7 +234,8 @@ TEST(HealthTest, SaysWhereDamagedKeysComeFrom) {
   answers.status.set_damaged_key_count(1);
   EXPECT_THAT(Examine(answers).tasks,
               ElementsAre("1 key is damaged on this node's disk and not served. Repair fetches "
-                          "a copy from another member; check the disk."));
+                          "a copy from another member; check the disk. If no member has one, see "
+                          "\"Data is damaged\" in docs/troubleshooting.md."));
   answers = Cluster(1);
   answers.status.set_damaged_key_count(2);
   EXPECT_THAT(Examine(answers).tasks, ElementsAre(HasSubstr("restore a snapshot")));

@@ -33,8 +33,8 @@ constexpr absl::string_view kHost = "127.0.0.1";
 // A few thousand keys need no more, and a short file is soon made.
 constexpr uint32_t kSegmentBytes = 8 << 20;
 constexpr absl::Duration kGossipInterval = absl::Milliseconds(100);
-// Nodes that have not met by then do so while the first command is typed.
-constexpr absl::Duration kMeetingTimeout = absl::Milliseconds(500);
+// Only a very busy machine needs more than a moment.
+constexpr absl::Duration kMeetingTimeout = absl::Seconds(20);
 constexpr absl::Duration kMeetingPollPeriod = absl::Milliseconds(5);
 constexpr absl::Duration kEdgeCompareTimeout = absl::Seconds(2);
 constexpr int kReconnectMs = 100;
@@ -198,7 +198,7 @@ void DemoCluster::SetLinks() {
 bool DemoCluster::HaveMet() const {
   for (const Node& node : nodes_) {
     if (node.server == nullptr) continue;
-    const auto& cluster = node.server->replica().cluster();
+    const ClusterView cluster = node.server->replica().cluster();
     // A partition would leave such a node without an answer for an absent key.
     if (cluster.is_blank) return false;
     for (const MemberState& member : cluster.members) {
