@@ -69,7 +69,8 @@ TEST_F(QuarantineTest, AKeyThatIsDamagedEverywhereIsAbsentOnceItHasExpired) {
     ASSERT_OK_AND_ASSIGN(const storage::ReadResult read, cluster_.Read(index, "k", Level::kAll));
     EXPECT_FALSE(read.found);
   }
-  // No other key asks for a floor.
+  // It asks for no floor, but takes the stable mark of the heir past the key that it never had.
+  cluster_.Put(0, "other", "v");
   Pass(absl::Minutes(2));
   EXPECT_OK(cluster_.at(0).store().CheckUndamaged());
   EXPECT_OK(cluster_.at(heir).store().CheckUndamaged());
@@ -84,8 +85,9 @@ TEST_F(QuarantineTest, NobodyTellsOfADamagedKeyOnceItIsCollectedThoughNothingIsW
                  {{.key = "k", .value = kValue, .expires_at_ms = static_cast<uint64_t>(end_ms)}});
   Settle();
   for (size_t index = 0; index < 3; ++index) Damage(index);
-  Pass(absl::Seconds(40));
+  Pass(absl::Seconds(20));
   ASSERT_THAT(ProblemsOf(0), testing::HasSubstr("damaged keys"));
+  Pass(absl::Seconds(20));
   Collect(0);
   Pass(absl::Minutes(2));
   for (size_t index = 0; index < 3; ++index) {
@@ -138,7 +140,7 @@ TEST_F(QuarantineTest, AnInheritedKeyThatExpiresIsCollectedWithTheValueThatItHid
   cluster_.Put(0, "k", "older");
   Rest();
   cluster_.Kill(edge);
-  const int64_t end_ms = absl::ToUnixMillis(cluster_.now() + absl::Seconds(30));
+  const int64_t end_ms = absl::ToUnixMillis(cluster_.now() + absl::Seconds(35));
   cluster_.Write(0,
                  {{.key = "k", .value = kValue, .expires_at_ms = static_cast<uint64_t>(end_ms)}});
   Settle();
