@@ -51,6 +51,7 @@ class EngineUnreadTest : public ::testing::Test {
   // Makes the page with the record of `key` unreadable, and returns its file.
   std::string Lose(const std::string& key) {
     for (uint64_t number = 1;; ++number) {
+      if (!Exists(SegmentPath(number))) continue;
       const size_t offset = fs_.Contents(SegmentPath(number)).find("value of " + key + ".");
       if (offset == std::string::npos) continue;
       fs_.LoseSector(SegmentPath(number), offset);
