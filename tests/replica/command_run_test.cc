@@ -22,6 +22,8 @@ using Is = storage::Precondition::Kind;
 
 class CommandRunTest : public testing::Test {
  protected:
+  CommandRunTest() { cluster_.Step(); }  // The node founds its cluster.
+
   Effect Run(const Command& command) {
     return RunCommand(cluster_.service(0), command, {}).value();
   }
