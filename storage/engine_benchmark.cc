@@ -39,8 +39,7 @@ class Store {
     options.sync = SyncPolicy::kNone;
     absl::StatusOr<std::unique_ptr<Engine>> engine =
         Engine::Open(&fs_, absl::StrCat(directory_, "/data"), options, &rng_, nullptr);
-    SLIP_CHECK_OK(engine.status());
-    engine_ = *std::move(engine);
+    engine_ = std::move(engine).value();
     SLIP_CHECK_OK(engine_->Maintain().status());
   }
   ~Store() {

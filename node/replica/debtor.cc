@@ -48,7 +48,9 @@ void Debtor::EndStep(const Moment& moment) {
   const bool has_peers = !state_.members().others().empty();
   next_tick_ = has_peers ? moment.now + state_.interval() : absl::InfiniteFuture();
   awake_until_ms_ =
-      has_peers ? absl::ToUnixMillis(moment.wall + state_.interval() + kStallMin) + 1 : INT64_MAX;
+      has_peers
+          ? absl::ToUnixMillis(moment.wall + state_.interval() + kStallMin + absl::Milliseconds(1))
+          : INT64_MAX;
 }
 
 void Debtor::Review(const Moment& moment) {
@@ -93,7 +95,7 @@ void Debtor::Publish(const ClusterView& view) {
 gossip::DebtKind Debtor::DebtAt(absl::Time wall) const {
   if (unpublished_count_.load() > 0) return gossip::DebtKind::kUnknown;
   if (const int64_t until_ms = awake_until_ms_.load();
-      until_ms != INT64_MAX && absl::ToUnixMillis(wall) > until_ms) {
+      until_ms != INT64_MAX && wall > absl::FromUnixMillis(until_ms)) {
     // Else the protocol may be waiting for the disk, and the table of conditions has the say.
     const gossip::DiskState disk = state_.store.disk().state();
     if (disk == gossip::DiskState::kSound || disk == gossip::DiskState::kFull)
