@@ -18,7 +18,7 @@ from tests import harness
 from tests.clients import scenario
 from tests.faults.table.client import DATABASE, Client, Refusal
 from tests.faults.table.machine import Machine
-from tests.harness.cluster import kv
+from tests.harness.cluster import kv, kv_grpc
 
 Values = Dict[str, str]
 
@@ -56,13 +56,19 @@ def _values(items) -> Values:
 
 class Grpc(_Connected):
   name = "gRPC"
+  _channel = None
+
+  def close(self):
+    if self._channel is not None:
+      self._channel.close()
+      self._channel = None
 
   def put(self, key: str, value: str):
-    self._client.call("Put", kv.PutRequest(key=key.encode(), value=value.encode()))
+    self._call("Put", kv.PutRequest(key=key.encode(), value=value.encode()))
 
   def get(self, key: str) -> Values:
     try:
-      return {key: self._client.call("Get", kv.GetRequest(key=key.encode())).value.decode()}
+      return {key: self._call("Get", kv.GetRequest(key=key.encode())).value.decode()}
     except Refusal as refusal:
       if refusal.reason != "KEY_NOT_FOUND":
         raise
@@ -73,7 +79,7 @@ class Grpc(_Connected):
       return _values(item for page in pages for item in page.items)
 
   def count(self, prefix: str) -> int:
-    return self._client.call("Count", kv.CountRequest(range={"prefix": prefix.encode()})).count
+    return self._call("Count", kv.CountRequest(range={"prefix": prefix.encode()})).count
 
   def watch(self, prefix: str) -> Values:
     values = {}
@@ -87,21 +93,38 @@ class Grpc(_Connected):
     raise Refusal(f"{self.machine} has ended the watch")
 
   def incr(self, key: str) -> int:
-    return self._client.call("Increment", kv.IncrementRequest(key=key.encode())).value
+    return self._call("Increment", kv.IncrementRequest(key=key.encode())).value
 
   def delete_prefix(self, prefix: str):
     request = kv.DeleteRangeRequest(range={"prefix": prefix.encode()})
     with self._stream("DeleteRange", request) as responses:
       list(responses)
 
+  def _call(self, method: str, request):
+    with self._stub() as stub:
+      return getattr(stub, method)(request, timeout=_CALL_SECONDS)
+
   @contextlib.contextmanager
   def _stream(self, method: str, request) -> Iterator:
-    call = self._client.call(method, request)
+    with self._stub() as stub:
+      call = getattr(stub, method)(request, timeout=_CALL_SECONDS)
+      try:
+        yield call
+      finally:
+        call.cancel()
+
+  @contextlib.contextmanager
+  def _stub(self) -> Iterator:
+    """Python's gRPC drives a handshake only while a call waits, so a broken channel is replaced."""
+    if self._channel is None:
+      self._channel = self.machine.new_channel()
     try:
       with self._client.refusing_as_grpc():
-        yield call
-    finally:
-      call.cancel()
+        yield kv_grpc.KvServiceStub(self._channel)
+    except Refusal as refusal:
+      if refusal.reason == "UNAVAILABLE":
+        self.close()
+      raise
 
 
 class Http(_Connected):

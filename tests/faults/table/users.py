@@ -177,8 +177,7 @@ class Users:
     wait_until_none(lambda: next(filter(None, map(self._loss_at, self._site.voters)), ""), seconds)
 
   def _loss_at(self, voter: Machine) -> str:
-    grpc = Grpc(voter)
-    with contextlib.closing(Redis(voter)) as redis:
+    with contextlib.closing(Grpc(voter)) as grpc, contextlib.closing(Redis(voter)) as redis:
       def carts(prefix: str) -> Dict[str, str]:
         return {item: value for cart in redis.keys(prefix)
                 for item, value in redis.items(cart + "#").items()}
