@@ -6,10 +6,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "base/error_reason.h"
 #include "base/testing/status_matchers.h"
 #include "gmock/gmock.h"
 #include "gossip/condition.h"
 #include "gtest/gtest.h"
+#include "node/read/read_view.h"
 #include "tests/replica/grown_fixture.h"
 
 namespace slipstream::node {
@@ -91,6 +93,19 @@ TEST_P(LostRecordsTest, AWholeVoterHealsTwo) {
   Lose(2, "value-a");
   ExpectFullService();
   EXPECT_EQ(Everywhere("a"), "value-a value-a value-a");
+}
+
+TEST_P(LostRecordsTest, NoNodeServesAValueThatALostRecordHasReplaced) {
+  cluster_.Put(0, "a", "newer");
+  Pass(absl::Seconds(1));
+  cluster_.Put(0, "z", "last");
+  Pass(absl::Seconds(1));
+  KillAll();
+  for (size_t index = 0; index < 3; ++index) Lose(index, "newer");
+  Settle();
+  ASSERT_EQ(cluster_.service(0).Read(Behind::kAllowed).Get("a").value().value, "value-a");
+  EXPECT_EQ(base::ReasonOf(cluster_.service(0).Read().Get("a").status()),
+            base::kReasonRecordDamaged);
 }
 
 TEST_P(LostRecordsTest, PagesThatNoNodeReadsReturnWithoutARestart) {
