@@ -50,7 +50,7 @@ enum class Behind : uint8_t {
   kAllowed,  // The client accepts the node's own copy.
 };
 
-// An incomplete node serves the keys that it has, but builds no write on them.
+// A blank node, or one with a gap, serves the keys that it has, but builds no write on them.
 enum class Reading : uint8_t { kForAnswer, kForWrite };
 
 // The live keys of a range that are in quarantine.
