@@ -173,8 +173,7 @@ bool Debt::CanBePaid(const PeerMarks::Peer& peer, const Outlook& outlook) const 
   // No records move between two epochs, and such a disk may keep its node from the next.
   const bool is_stuck = theirs.epoch < outlook.epoch && theirs.disk != DiskState::kSound;
   return theirs.cluster_id == outlook.cluster_id && !is_stuck && !theirs.is_stale &&
-         !theirs.is_recovering && !peer_marks_.IsRolledBack(peer) &&
-         !peer_marks_.IsDisputed(peer.heartbeat.node_id);
+         !peer_marks_.IsRolledBack(peer) && !peer_marks_.IsDisputed(peer.heartbeat.node_id);
 }
 
 Token Debt::Unpaid(const Token& writes, const Claim& claim, base::Hlc future) const {

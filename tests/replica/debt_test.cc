@@ -63,6 +63,8 @@ class DebtTest : public testing::Test, public Client {
                          std::holds_alternative<PushRecordsRequest>(request);
     if (spreads && (backlogs_.contains(from) || backlogs_.contains(to)))
       return absl::DeadlineExceededError("the backlog takes its time");
+    if (admits_nobody_ && std::holds_alternative<ChooseEpochRequest>(request))
+      return absl::DeadlineExceededError("the next epoch takes its time");
     if (!std::holds_alternative<ReadVersionsRequest>(request)) return absl::nullopt;
     ++asked_count_;
     return silent_.contains(to) ? Intercepted(absl::DeadlineExceededError("late")) : Intercepted();
@@ -174,6 +176,7 @@ class DebtTest : public testing::Test, public Client {
   ReplicaCluster cluster_{3};
   std::set<size_t> backlogs_;  // No push or repair moves records to or from these nodes.
   std::set<size_t> silent_;    // They answer no read-through.
+  bool admits_nobody_ = false;
   size_t asked_count_ = 0;
   size_t node_ = 2;
   bool allows_behind_ = false;
@@ -312,6 +315,25 @@ TEST_F(DebtTest, AfterAPowerCutEachMemberIsAskedForWhatOnlyItHas) {
   silent_.clear();
   Pay();
   for (size_t index = 0; index < 3; ++index) EXPECT_EQ(Kind(index), DebtKind::kNone);
+}
+
+TEST_F(DebtTest, NodesThatAreAllRecoveringOweEachOther) {
+  backlogs_ = {0, 1, 2};
+  cluster_.Put(0, "k", "500");
+  cluster_.Put(1, "b", "of 1");
+  Pass(0.1);
+  for (size_t index = 0; index < 3; ++index) {
+    cluster_.Kill(index);
+    ASSERT_OK(cluster_.disk(index).Remove("data/marks"));
+  }
+  admits_nobody_ = true;
+  for (size_t index = 0; index < 3; ++index) cluster_.Start(index);
+  Pass(4);
+  EXPECT_EQ(Count(), "NODE_STALE");
+  EXPECT_EQ(Get(), "500");
+  Pay();
+  ASSERT_TRUE(cluster_.at(0).view()->heartbeat.progress.is_recovering);
+  EXPECT_EQ(Count(), "2");
 }
 
 TEST_F(DebtTest, AMemberThatHasAllStandsInForASilentOne) {

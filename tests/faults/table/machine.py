@@ -225,8 +225,12 @@ class Machine(cluster.SecureNode):
     self.flags = usual
 
   def new_channel(self) -> grpc.Channel:
-    """Returns a channel with a connection of its own."""
-    return self._open_channel([("grpc.use_local_subchannel_pool", 1)])
+    """Returns a channel with a connection of its own.
+
+    It repeats no call: if gRPC 1.51 repeats a stream that a stopping node has refused, and finds no
+    connection, its reader waits for ever.
+    """
+    return self._open_channel([("grpc.use_local_subchannel_pool", 1), ("grpc.enable_retries", 0)])
 
   def freeze(self):
     self.signal(signal.SIGSTOP)
