@@ -207,8 +207,7 @@ absl::StatusOr<ReadResult> ReadView::Judge(absl::string_view key, const absl::St
                                            absl::StatusOr<ReadResult> read) const {
   if (!read.ok()) return read;
   if (const absl::Status hidden = parts_.quarantine->Check(key, read->version); !hidden.ok()) {
-    read =
-        ReadResult{.version = parts_.quarantine->ExpiredVersion(base::KeyIdOf(key), clock_.time())};
+    read = ReadResult{.version = ExpiredVersion(base::KeyIdOf(key))};
     if (read->version == base::Version()) return hidden;
   }
   SLIP_RETURN_IF_ERROR(parts_.clock->Check(*read, clock_));

@@ -154,7 +154,11 @@ class ReadView {
   bool Hides(const base::KeyId& key_id, const base::Version& version) const {
     return parts_.quarantine->Hides(key_id, version);
   }
-  // As Quarantine::last.
+  // These three are those of Quarantine, and never wait.
+  base::Version ExpiredVersion(const base::KeyId& key_id) const {
+    return parts_.quarantine->ExpiredVersion(key_id, clock_.time());
+  }
+  uint64_t quarantine_arrival_count() const { return parts_.quarantine->arrival_count(); }
   std::shared_ptr<const Quarantine::List> quarantined() const { return parts_.quarantine->last(); }
 
  private:

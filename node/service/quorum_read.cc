@@ -153,11 +153,12 @@ size_t QuorumRead::CountDone(Phase phase) const {
 
 void QuorumRead::PlanFetch(Peer& peer, absl::Time now) const {
   peer.phase = Phase::kFetch;
+  const ReadView view(store_.ReadParts(), now);
   for (size_t index = 0; index < key_ids_.size(); ++index) {
     const base::Version& theirs = peer.versions[index].version;
     // Up to its floor this node has all, and may have forgotten it.
-    const base::Version own = std::max(store_.VersionOf(key_ids_[index]),
-                                       store_.quarantine().ExpiredVersion(key_ids_[index], now));
+    const base::Version own =
+        std::max(store_.VersionOf(key_ids_[index]), view.ExpiredVersion(key_ids_[index]));
     if (theirs.hlc > store_.ledger().floor() && own < theirs)
       peer.to_move.push_back({key_ids_[index], theirs});
   }

@@ -14,13 +14,13 @@ absl::Status RangeCursor::CheckShortfall() const {
   return behind_ == Behind::kAllowed ? absl::OkStatus() : RefusalOf(shortfall_);
 }
 
-bool RangeCursor::MayPassBy(const absl::Status& status) const {
+bool RangeCursor::MayPassBy(const ReadView& view, const absl::Status& status) const {
   return behind_ == Behind::kAllowed && absl::IsDataLoss(status) &&
-         service_->replica->store().quarantine().arrival_count() != arrival_count_;
+         view.quarantine_arrival_count() != arrival_count_;
 }
 
 absl::StatusOr<bool> RangeCursor::BeginStep(const ReadView& view) {
-  arrival_count_ = service_->replica->store().quarantine().arrival_count();
+  arrival_count_ = view.quarantine_arrival_count();
   // It says best why there is a gap.
   if (behind_ != Behind::kAllowed) SLIP_RETURN_IF_ERROR(view.CheckKnown(rest_));
   const Shortfall found = view.ShortfallOf(rest_);
@@ -61,7 +61,7 @@ absl::StatusOr<ListPage> ListCursor::Next(const ListBounds& bounds, Expired expi
   if (!may_read) return ListPage{.last_key = options_.after};
   absl::StatusOr<ListPage> page =
       list_->Next(bounds, expired == Expired::kShown ? absl::UnixEpoch() : view.now());
-  if (MayPassBy(page.status())) {
+  if (MayPassBy(view, page.status())) {
     list_.emplace(service().replica->List(options_));
     return ListPage{.last_key = options_.after};
   }
@@ -92,7 +92,7 @@ absl::StatusOr<absl::optional<ScanPage>> ScanCursor::Next(const ScanOptions& opt
   SLIP_ASSIGN_OR_RETURN(const bool may_read, BeginStep(view));
   if (!may_read) return absl::nullopt;
   absl::StatusOr<ScanPage> page = ScanStore(service().replica->store(), options, view.now());
-  if (MayPassBy(page.status())) return absl::nullopt;
+  if (MayPassBy(view, page.status())) return absl::nullopt;
   SLIP_RETURN_IF_ERROR(page.status());
   SLIP_RETURN_IF_ERROR(EndStep(view));
   return *std::move(page);

@@ -41,7 +41,7 @@ class RangeCursor {
                        const storage::ListRange* rest = nullptr);
   // Whether `status` of a step only says that this has put a key in quarantine, which the next step
   // may pass by.
-  bool MayPassBy(const absl::Status& status) const;
+  bool MayPassBy(const ReadView& view, const absl::Status& status) const;
 
  private:
   absl::Status CheckShortfall() const;

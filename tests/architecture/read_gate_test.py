@@ -12,10 +12,7 @@ READERS = re.compile(
 BYPASSES = {
     # A start looks for lost records before any call; standing asks whether the engine has failed.
     r"\bengine\(\)": {"node/mirror/lost_records.cc", "node/redis/standing.cc"},
-    r"\bclock_trust\(\)|\bquarantine\(\)(?!\.(arrival_count|ExpiredVersion)\()": set(),
-    # These two give a reader no data: they say whether to repeat a step, and what not to fetch.
-    r"\bquarantine\(\)\.arrival_count\(": {"node/service/range_cursors.cc"},
-    r"\bquarantine\(\)\.ExpiredVersion\(": {"node/service/quorum_read.cc"},
+    r"\bclock_trust\(\)|\bquarantine\(\)": set(),
     # The first makes the view; a read at a level has asked it for gaps before it began.
     r"\bReadParts\(|\bstore(_|\(\))?(\.|->)Read\(": {
         "node/service/service.cc", "node/service/quorum_read.cc"},
