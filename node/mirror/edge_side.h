@@ -42,6 +42,7 @@ class EdgeSide : public MirrorSide {
     base::Hlc floor = 0;         // Tombstones up to this HLC may be gone.
     bool wants_floor = false;    // As FloorKeeper::wants_floor.
     bool lacks_records = false;  // As ReplicaStore::lacks_records.
+    bool has_unread_pages = false;                    // Some of those records may yet return.
     absl::Duration grace = absl::InfiniteDuration();  // As ReplicaOptions::expired_grace.
   };
 

@@ -309,6 +309,7 @@ EdgeSide::Facts LocalSide::facts() const {
           .floor = store.floor().hlc,
           .wants_floor = store.floors().wants_floor(),
           .lacks_records = store.lacks_records(),
+          .has_unread_pages = store.loss().unread_page_count() != 0,
           .grace = service_->replica->options().expired_grace};
 }
 

@@ -216,6 +216,8 @@ void MirrorRun::Follow() {
 // It takes no generation, as another disk may be the right one. The mark stays too: what the hub
 // has not had must go on looking so.
 void MirrorRun::Fetch(const absl::Status& why) {
+  // The hub's value would get a later version than an unsent write in those pages.
+  if (!state_.keeps && edge_->facts().has_unread_pages) return Stop(why);
   if (state_.has_fetched_part && start_.roots.hub_has_damage) {
     time_left_ = std::min(time_left_, kStoppedLookDelay);
     return Stop(why);

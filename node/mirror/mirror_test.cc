@@ -71,6 +71,7 @@ class MirrorTest : public testing::Test, MirrorHost, Executor {
   bool is_cut_off_ = false;
   base::Hlc edge_floor_ = 0;
   bool edge_lacks_records_ = false;
+  bool edge_has_unread_pages_ = false;
   MirrorSide::Reply<MirrorSide::News> hub_watcher_;
   Gaps gaps_;
   std::multimap<absl::Time, Task> tasks_;
@@ -82,7 +83,9 @@ class MirrorTest : public testing::Test, MirrorHost, Executor {
     explicit Edge(MirrorTest* test) : MemorySide(&test->edge_), test_(*test) {}
 
     Facts facts() const override {
-      return {.floor = test_.edge_floor_, .lacks_records = test_.edge_lacks_records_};
+      return {.floor = test_.edge_floor_,
+              .lacks_records = test_.edge_lacks_records_,
+              .has_unread_pages = test_.edge_has_unread_pages_};
     }
 
    private:
@@ -188,6 +191,18 @@ TEST_F(MirrorTest, AnOldDiskOwnsOnlyWhatItHasWrittenAfterItsPairing) {
   EXPECT_TRUE(IsGap("p/a"));
   EXPECT_FALSE(gaps_.IsOwn("p/a", {.hlc = 100}));
   EXPECT_TRUE(gaps_.IsOwn("p/a", {.hlc = 101}));
+}
+
+TEST_F(MirrorTest, AnUploadFetchesNothingOverUnreadPages) {
+  hub_.Set("p/a", KeyContent{"sent"});
+  edge_has_unread_pages_ = true;
+  Start(kUsedUpload);
+  EXPECT_EQ(mirror_->Report().phase, MirrorPhase::kStopped);
+  EXPECT_FALSE(Has("p/a"));
+  EXPECT_TRUE(IsGap("p/a"));
+  edge_has_unread_pages_ = false;
+  Restart();
+  EXPECT_TRUE(Has("p/a"));
 }
 
 TEST_F(MirrorTest, AnUploadStaysBlankIfItsHubOnlySeemsEmpty) {
