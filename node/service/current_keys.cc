@@ -23,6 +23,7 @@ namespace {
 
 // Gossip gives up on a silent member after as long.
 constexpr absl::Duration kReadThroughTime = absl::Seconds(2);
+// For each answer of a member to which the debt is soft.
 constexpr absl::Duration kSoftDebtTime = absl::Milliseconds(500);
 // Between two tries, while the node meets its peers or follows them to a new epoch or floor.
 constexpr absl::Duration kReadThroughPauseMin = absl::Milliseconds(5);
@@ -128,11 +129,14 @@ class KeyErrand : public std::enable_shared_from_this<KeyErrand> {
   void Ask(ReadSources sources, bool is_soft) {
     if (awaits_token_) sources.owed.push_back({.writes = consistency_.given()});
     const auto part = absl::MakeConstSpan(key_ids_).subspan(repaired_count_, kFetchKeyIdsMax);
-    const absl::Duration timeout = is_soft ? std::min(time_left_, kSoftDebtTime) : time_left_;
-    auto read = std::make_unique<ReadThrough>(
-        &service_.replica->store(), sources,
-        ReadThroughOptions{.key_ids = {part.begin(), part.end()}, .timeout = timeout},
-        LimitsOf(service_.replica->options()));
+    const absl::Duration answer_timeout =
+        is_soft ? std::min(time_left_, kSoftDebtTime) : time_left_;
+    auto read =
+        std::make_unique<ReadThrough>(&service_.replica->store(), sources,
+                                      ReadThroughOptions{.key_ids = {part.begin(), part.end()},
+                                                         .timeout = time_left_,
+                                                         .answer_timeout = answer_timeout},
+                                      LimitsOf(service_.replica->options()));
     auto take = [self = shared_from_this(), is_soft, can_vouch = sources.can_vouch,
                  count = part.size()](const ReadThrough::Outcome& outcome) {
       const bool is_repaired = outcome.ok() && *outcome == ReadThrough::Result::kRepaired;

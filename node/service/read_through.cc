@@ -47,7 +47,7 @@ absl::optional<ReadThrough::Outcome> ReadThrough::Conclude(Outbox& outbox) {
 template <typename Request>
 void ReadThrough::Call(Source& source, Request request, absl::Time now) {
   Route route{.endpoint = source.endpoint,
-              .timeout = std::clamp(deadline_ - now, absl::ZeroDuration(), options_.timeout),
+              .timeout = std::clamp(deadline_ - now, absl::ZeroDuration(), options_.answer_timeout),
               .scope = limits_.scope};
   conversation_->Call(std::move(route), std::move(request), [this, &source](auto reply) {
     absl::Status status = reply.response.status();

@@ -32,6 +32,7 @@ namespace slipstream::node {
 struct ReadThroughOptions {
   std::vector<base::KeyId> key_ids;  // No more than kFetchKeyIdsMax.
   absl::Duration timeout;
+  absl::Duration answer_timeout;  // For each single answer of a member.
 };
 
 // Not thread-safe. Its calls wait for the disk; `now` is the wall clock.

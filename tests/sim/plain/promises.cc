@@ -54,6 +54,11 @@ size_t Promises::FindDue(const Visit& visit, const Writes& writes) const {
   return index;
 }
 
+bool Promises::MayArrive(const Visit& visit, const std::string& key) const {
+  const auto known = writes_.find(key);
+  return known != writes_.end() && FindDue(visit, known->second) + 1 < known->second.size();
+}
+
 Numbers Promises::Expect(const Visit& visit, const std::string& key) const {
   const auto known = writes_.find(key);
   if (known == writes_.end()) return {};

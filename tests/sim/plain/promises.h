@@ -50,6 +50,8 @@ class Promises {
 
   // Returns bounds on what `visit` may have found at `key`.
   Numbers Expect(const Visit& visit, const std::string& key) const;
+  // Whether a write of `key` may have reached the node of `visit` only during that call.
+  bool MayArrive(const Visit& visit, const std::string& key) const;
   // Whether `visit` must have seen the first write of `key`, which has one.
   bool MustSeeFirst(const Visit& visit, const std::string& key) const;
   void CheckKey(absl::string_view invariant, const Visit& visit, const std::string& key,

@@ -1,5 +1,7 @@
 #include "tests/sim/plain/users.h"
 
+#include <algorithm>
+
 #include "absl/status/status.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -69,6 +71,9 @@ void Users::JudgeRefusal(const OpenCall& call, const absl::Status& status) {
   refusal_ = absl::StrCat("node ", visit.node, " fails ", Describe(call.request), " after ",
                           absl::FormatDuration(world_.scheduler.now() - visit.begin), ": ",
                           status.ToString());
+  const auto may_arrive = [&](const std::string& key) { return promises_.MayArrive(visit, key); };
+  // A conflict with another user's write is the right answer to a transaction.
+  if (absl::IsAborted(status) && std::ranges::any_of(call.request.keys, may_arrive)) return;
   if (call.request.call <= Call::kPipelinedPut && truth_.MustPut(visit))
     world_.failures.Report("put succeeds", refusal_);
   if (truth_.MustServeAlone(visit)) world_.failures.Report("reads alone", refusal_);
