@@ -14,7 +14,11 @@ constexpr absl::Duration kCatchUpTime = absl::Seconds(2);
 }  // namespace
 
 absl::Status PreferCurrentNode(Client& client, const Nodes& nodes) {
-  if (client.level() != v1::LEVEL_UNSPECIFIED) return absl::OkStatus();
+  return client.level() == v1::LEVEL_UNSPECIFIED ? SeekCurrentNode(client, nodes)
+                                                 : absl::OkStatus();
+}
+
+absl::Status SeekCurrentNode(Client& client, const Nodes& nodes) {
   for (size_t left = nodes.endpoints.size(); left > 0; --left) {
     const absl::Status status = client.CatchUp(kCatchUpTime);
     // Any other error is of a node that cannot be asked, or the command meets it too.

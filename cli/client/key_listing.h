@@ -12,6 +12,8 @@ namespace slipstream::cli {
 // lacks keys. So this moves `client` to the first endpoint that soon has all that a majority has.
 // If none has, it comes back to the first. Errors as Client::MoveOn.
 absl::Status PreferCurrentNode(Client& client, const Nodes& nodes);
+// The same at any level of `client`.
+absl::Status SeekCurrentNode(Client& client, const Nodes& nodes);
 
 // As Client::List, but in the order of SHA-256(key). `request` has no bounds, and is not for the
 // reverse.

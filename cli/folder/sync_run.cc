@@ -16,6 +16,7 @@
 #include "cli/client/behind.h"
 #include "cli/client/classify.h"
 #include "cli/client/client.h"
+#include "cli/client/key_listing.h"
 #include "cli/client/outcome.h"
 #include "cli/folder/broken_pipe.h"
 #include "cli/folder/first_process.h"
@@ -173,6 +174,8 @@ absl::StatusOr<std::unique_ptr<Client>> ConnectToCurrentNode(const std::string& 
                                                              const Session& session,
                                                              Installer& installer) {
   SLIP_ASSIGN_OR_RETURN(std::unique_ptr<Client> client, ConnectAt(v1::LEVEL_QUORUM, session));
+  if (session.nodes.endpoints.size() > 1)
+    SLIP_RETURN_IF_ERROR(SeekCurrentNode(*client, session.nodes));
   const absl::Status status =
       client->RootOfPrefix(prefix + kManifestPath, session.timeout).status();
   if (absl::IsPermissionDenied(status)) return status;
