@@ -33,6 +33,10 @@ class RecheckSchedule {
     return next_;
   }
 
+  // The step under way has read a key again. So the disk may have been mended during this pass, and
+  // the next one follows after the least pause.
+  void NoteRestored() { has_restored_ = true; }
+
   // A step has stopped before `next`, or has ended the pass.
   void NoteStep(absl::Duration now, const absl::optional<base::KeyId>& next) {
     next_ = next;
@@ -40,6 +44,7 @@ class RecheckSchedule {
     ended_at_ = now;
     pass_time_ = now - began_at_;
     pause_ = std::clamp(2 * pause_, kPauseMin, kPauseMax);
+    if (std::exchange(has_restored_, false)) pause_ = pass_time_ = {};
   }
 
  private:
@@ -49,6 +54,7 @@ class RecheckSchedule {
   absl::Duration began_at_;
   absl::Duration ended_at_ = -absl::InfiniteDuration();
   absl::Duration pass_time_;
+  bool has_restored_ = false;
 };
 
 }  // namespace slipstream::node

@@ -45,5 +45,13 @@ TEST(RecheckScheduleTest, APassGoesOnAtOnceAndASlowOneIsFollowedByALongPause) {
   EXPECT_THAT(PassTimes(schedule, 10'000, 50'000, 2), testing::ElementsAre(50'000));
 }
 
+TEST(RecheckScheduleTest, APassThatHasRestoredAKeyIsSoonFollowedByAnother) {
+  RecheckSchedule schedule;
+  ASSERT_TRUE(schedule.Next(absl::ZeroDuration(), 1).has_value());
+  schedule.NoteRestored();
+  schedule.NoteStep(absl::Seconds(10), absl::nullopt);
+  EXPECT_THAT(PassTimes(schedule, 10'000, 11'000, 1), testing::ElementsAre(10'250, 10'500, 11'000));
+}
+
 }  // namespace
 }  // namespace slipstream::node

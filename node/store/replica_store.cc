@@ -363,6 +363,7 @@ absl::StatusOr<bool> ReplicaStore::Recheck(absl::Duration steady, absl::Time wal
   is_rechecking_ = false;
   SLIP_RETURN_IF_ERROR(step.status());
   feed_.Wake();
+  if (!step->restored.empty()) recheck_schedule_.NoteRestored();
   recheck_schedule_.NoteStep(steady, step->next);
   return step->next.has_value() || !step->restored.empty();
 }
