@@ -49,10 +49,12 @@ absl::StatusOr<std::string> ValueOrNothing(Replica& replica, absl::string_view k
   return read->value;
 }
 
+enum class Uploads { kLeft, kMarked };
+
 // Returns the pairings that a loss changes, by their keys. A restore leaves the downloads alone:
 // they are old, as after any time without the hub.
 absl::StatusOr<std::map<std::string, std::string>> MarkedPairings(Replica& replica, bool is_of_log,
-                                                                  absl::Time now) {
+                                                                  Uploads uploads, absl::Time now) {
   std::map<std::string, std::string> pairings;
   ReplicaList list =
       replica.List({.range = storage::RangeOfPrefix(kPairingPrefix), .detail = ListDetail::kKeys});
@@ -64,6 +66,7 @@ absl::StatusOr<std::map<std::string, std::string>> MarkedPairings(Replica& repli
       absl::optional<Pairing> pairing = ParsePairing(value);
       if (!pairing.has_value()) continue;
       if (pairing->anchor.direction == MirrorDirection::kUpload) {
+        if (uploads == Uploads::kLeft) continue;
         pairing->is_suspect = true;
         // What it has lost may be among the keys that it had fetched. A history fetches none.
         if (pairing->stage != MirrorStage::kFilling)
@@ -79,9 +82,7 @@ absl::StatusOr<std::map<std::string, std::string>> MarkedPairings(Replica& repli
   return pairings;
 }
 
-}  // namespace
-
-absl::Status MarkPairingsAfterLoss(Replica& replica, absl::Time now) {
+absl::Status MarkPairings(Replica& replica, Uploads uploads, absl::Time now) {
   if (HasOtherMembers(replica)) return absl::OkStatus();
   const Losses losses = LossesOf(replica);
   std::string known;
@@ -93,15 +94,29 @@ absl::Status MarkPairingsAfterLoss(Replica& replica, absl::Time now) {
   const bool is_of_log = HasLostDurable(replica.engine().recovery_report()) ||
                          std::ranges::any_of(losses.of_log, is_new);
   if (!is_of_log && !is_new(losses.of_restore)) return absl::OkStatus();
-  SLIP_ASSIGN_OR_RETURN(const auto pairings, MarkedPairings(replica, is_of_log, now));
+  SLIP_ASSIGN_OR_RETURN(const auto pairings, MarkedPairings(replica, is_of_log, uploads, now));
   if (pairings.empty()) return absl::OkStatus();
   const std::string named = losses.of_restore + absl::StrJoin(losses.of_log, "");
-  std::vector<storage::Mutation> writes = {
-      {.key = kPairingPrefix, .value = named, .is_urgent = true}};
+  std::vector<storage::Mutation> writes;
+  if (uploads == Uploads::kMarked)
+    writes.push_back({.key = kPairingPrefix, .value = named, .is_urgent = true});
   for (const auto& [key, value] : pairings)
     writes.push_back({.key = key, .value = value, .is_urgent = true});
   SLIP_RETURN_IF_ERROR(replica.Write(writes, storage::Atomicity::kAll, now).status());
   return replica.engine().Flush(storage::Engine::FlushMode::kSync).status();
+}
+
+}  // namespace
+
+absl::Status MarkPairingsAfterLoss(Replica& replica, absl::Time now) {
+  const bool may_return = replica.store().loss().unread_page_count() != 0;
+  return MarkPairings(replica, may_return ? Uploads::kLeft : Uploads::kMarked, now);
+}
+
+absl::Status GiveUpLostRecords(Replica& replica, absl::string_view id, absl::Time now) {
+  SLIP_RETURN_IF_ERROR(replica.store().loss().CheckAcceptable(id));
+  SLIP_RETURN_IF_ERROR(MarkPairings(replica, Uploads::kMarked, now));
+  return replica.store().loss().End();
 }
 
 void LeaveLossToDownloads(Replica& replica, absl::Span<const MirroredPrefix> prefixes, Gaps& gaps) {

@@ -82,6 +82,12 @@ void MirrorRun::WatchHub() {
       return callbacks_.End(absl::OkStatus());
     NoteNews(std::move(news), mirrored_.uploads() ? SideRole::kCopy : SideRole::kOwner, state_);
     if (std::exchange(has_begun_, true)) return Step();
+    // Whatever the run fetched would hide an unsent write in those pages.
+    if (mirrored_.uploads() && edge_->facts().has_unread_pages) {
+      return callbacks_.End(absl::UnavailableError(
+          "the upload waits until the edge's disk reads all of its log again, or until `slipctl "
+          "accept-loss` at the edge gives up the rest"));
+    }
     // What costs the hub least comes first.
     ReadHubClock(&state_, sides_, [this](const RangeDigests& hub) {
       fence_.Load(hub.cluster_id, [this] { ReadStart(); });
@@ -216,8 +222,6 @@ void MirrorRun::Follow() {
 // It takes no generation, as another disk may be the right one. The mark stays too: what the hub
 // has not had must go on looking so.
 void MirrorRun::Fetch(const absl::Status& why) {
-  // The hub's value would get a later version than an unsent write in those pages.
-  if (!state_.keeps && edge_->facts().has_unread_pages) return Stop(why);
   if (state_.has_fetched_part && start_.roots.hub_has_damage) {
     time_left_ = std::min(time_left_, kStoppedLookDelay);
     return Stop(why);

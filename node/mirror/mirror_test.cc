@@ -197,11 +197,10 @@ TEST_F(MirrorTest, AnUploadFetchesNothingOverUnreadPages) {
   hub_.Set("p/a", KeyContent{"sent"});
   edge_has_unread_pages_ = true;
   Start(kUsedUpload);
-  EXPECT_EQ(mirror_->Report().phase, MirrorPhase::kStopped);
   EXPECT_FALSE(Has("p/a"));
   EXPECT_TRUE(IsGap("p/a"));
   edge_has_unread_pages_ = false;
-  Restart();
+  Pass(absl::Minutes(5));
   EXPECT_TRUE(Has("p/a"));
 }
 

@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "merkle/tree.h"
 #include "node/calls/method.h"
+#include "node/mirror/lost_records.h"
 #include "node/replica/replica.h"
 #include "node/report/change_call.h"
 #include "node/report/explain_call.h"
@@ -18,6 +19,7 @@
 #include "node/report/redis_report.h"
 #include "node/report/root_call.h"
 #include "node/rpc/unary_call.h"
+#include "node/service/current_keys.h"
 #include "node/service/operation.h"
 #include "node/store/root_keeper.h"
 #include "node/wire/wire_values.h"
@@ -33,6 +35,23 @@ bool SettlesOn(Replica& replica, uint64_t& dirty_count) {
   if (replica.store().roots().Settle(RootKeeper::kSome).has_value()) return false;
   const uint64_t left = replica.tree().progress().dirty_bucket_count;
   return left < std::exchange(dirty_count, left);
+}
+
+// `behind` is what WhenKeysAreCurrent has given for `key`.
+void AnswerProve(const Serving& serving, absl::string_view key, Behind behind, UnaryCall* call,
+                 v1::ProveResponse* response) {
+  if (const absl::Status known = serving.service->Read(behind).CheckKnown(key); !known.ok())
+    return call->FinishWith(known);
+  uint64_t dirty_count = UINT64_MAX;
+  // A busy node may have much to hash, which is of no use once the client has left.
+  while (SettlesOn(*serving.replica, dirty_count)) {
+    if (call->is_cancelled()) return call->FinishWith(absl::CancelledError("the client is gone"));
+  }
+  storage::Lsn lsn = 0;
+  const absl::StatusOr<merkle::Tree::RootedProof> proof = serving.replica->Prove(key, &lsn);
+  if (!proof.ok()) return call->FinishWith(proof.status());
+  *response = ToProto(*proof);
+  call->FinishWhenDurable(lsn);
 }
 
 // Thread-safe.
@@ -78,25 +97,17 @@ class AdminService final : public v1::AdminService::CallbackService {
   grpc::ServerUnaryReactor* Prove(grpc::CallbackServerContext* context,
                                   const v1::ProveRequest* request,
                                   v1::ProveResponse* response) override {
-    return StartSlowCall(
-        serving_, context, Method::kProve, 0, [this, request, response](UnaryCall* call) {
-          absl::Status key_status =
-              CheckKeySize(request->key(), serving_.replica->options().storage.limits);
-          if (key_status.ok()) key_status = serving_.service->Read().CheckKnown(request->key());
-          if (!key_status.ok()) return call->FinishWith(key_status);
-          uint64_t dirty_count = UINT64_MAX;
-          // A busy node may have much to hash, which is of no use once the client has left.
-          while (SettlesOn(*serving_.replica, dirty_count)) {
-            if (call->is_cancelled())
-              return call->FinishWith(absl::CancelledError("the client is gone"));
-          }
-          storage::Lsn lsn = 0;
-          const absl::StatusOr<merkle::Tree::RootedProof> proof =
-              serving_.replica->Prove(request->key(), &lsn);
-          if (!proof.ok()) return call->FinishWith(proof.status());
-          *response = ToProto(*proof);
-          call->FinishWhenDurable(lsn);
-        });
+    return StartCall(serving_, context, Method::kProve, 0, [=, this](UnaryCall* call) {
+      const absl::string_view key = request->key();
+      const absl::Status size = CheckKeySize(key, serving_.replica->options().storage.limits);
+      if (!size.ok()) return call->FinishWith(size);
+      const auto go_on = [=, this](const absl::StatusOr<Behind>& behind) {
+        if (!behind.ok()) return call->FinishWith(behind.status());
+        Continue(serving_.WorkersFor(Method::kProve), call,
+                 [=, this](UnaryCall*) { AnswerProve(serving_, key, *behind, call, response); });
+      };
+      WhenKeysAreCurrent(call->consistency(), {key}, Consistency::Use::kRead, go_on);
+    });
   }
 
   grpc::ServerUnaryReactor* Explain(grpc::CallbackServerContext* context,
@@ -169,7 +180,8 @@ class AdminService final : public v1::AdminService::CallbackService {
                                        v1::AcceptLossResponse*) override {
     return StartSlowCall(serving_, context, Method::kAcceptLoss, 0, [=, this](UnaryCall* call) {
       call->LogAction();
-      call->FinishWith(serving_.replica->store().loss().Accept(request->loss_id()));
+      call->FinishWith(
+          GiveUpLostRecords(*serving_.replica, request->loss_id(), serving_.service->host->Now()));
     });
   }
 

@@ -1,5 +1,6 @@
 #include "node/report/explain_call.h"
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <string>
@@ -12,6 +13,7 @@
 #include "absl/synchronization/mutex.h"
 #include "base/key_id.h"
 #include "base/version.h"
+#include "gossip/condition.h"
 #include "node/messages/peer_messages.h"
 #include "node/peer/own_address.h"
 #include "node/service/operation.h"
@@ -21,6 +23,16 @@
 
 namespace slipstream::node {
 namespace {
+
+enum class Extent { kWhole, kPartial };
+
+Extent ExtentOf(const MemberState& member) {
+  const auto makes_partial = [](const gossip::Condition& each) {
+    return each.kind == gossip::Condition::Kind::kLostRecords ||
+           each.kind == gossip::Condition::Kind::kRecovering;
+  };
+  return std::ranges::any_of(member.conditions, makes_partial) ? Extent::kPartial : Extent::kWhole;
+}
 
 // Gathers the answers. Shared by the calls to the peers: when the last lets go, the client's call
 // ends. Thread-safe.
@@ -42,13 +54,15 @@ class Question {
     writers_[actor] = name;
   }
 
-  void TakeAnswer(const absl::StatusOr<PeerResponse>& answer, v1::KeyCopy& copy) {
+  void TakeAnswer(const absl::StatusOr<PeerResponse>& answer, Extent extent, v1::KeyCopy& copy) {
     // A cause may name the hash of a foreign key.
     if (!answer.ok() && call_->grants().is_limited()) return copy.set_error("it gives no answer");
     if (!answer.ok()) return copy.set_error(absl::Utf8SafeCHexEscape(answer.status().message()));
     const auto& told = std::get<ReadVersionsResponse>(*answer);
     if (told.versions.size() != 1) return copy.set_error("its answer does not fit the question");
     const KeyVersion& key = told.versions.front();
+    if (key.version.hlc == 0 && extent == Extent::kPartial)
+      return copy.set_error("it has no record of the key, but has yet to be filled or healed");
     NoteWriter(told.actor, copy.name());
     if (key.is_own) NoteWriter(key.version.actor, copy.name());
     if (key.version.hlc != 0) *copy.mutable_version() = ToProto(key.version);
@@ -82,7 +96,9 @@ void Explain(const Serving& serving, absl::string_view key, absl::Duration timeo
   v1::KeyCopy& own = *response->add_copies();
   own.set_name(replica.options().name);
   own.set_endpoint(OwnAddress(serving));
-  question->TakeAnswer(replica.Answer(request, WallNow(), question->lsn(), replica.caller()), own);
+  const bool is_partial = replica.is_blank() || replica.store().lacks_records();
+  question->TakeAnswer(replica.Answer(request, WallNow(), question->lsn(), replica.caller()),
+                       is_partial ? Extent::kPartial : Extent::kWhole, own);
   if (!replica.has_peers()) own.set_votes(true);
   for (const MemberState& member : replica.cluster().members) {
     if (member.self) continue;
@@ -93,12 +109,13 @@ void Explain(const Serving& serving, absl::string_view key, absl::Duration timeo
       question->NoteWriter(member.summary->actor, copy->name());
     }
     if (absl::IsFailedPrecondition(member.error)) {  // It is no member beside the others.
-      question->TakeAnswer(member.error, *copy);
+      question->TakeAnswer(member.error, Extent::kWhole, *copy);
       continue;
     }
     serving.peers->Call({.endpoint = member.endpoint, .request = request, .timeout = timeout},
-                        [question, copy](absl::StatusOr<PeerResponse> answer, const WireBytes&) {
-                          question->TakeAnswer(answer, *copy);
+                        [question, extent = ExtentOf(member), copy](
+                            absl::StatusOr<PeerResponse> answer, const WireBytes&) {
+                          question->TakeAnswer(answer, extent, *copy);
                         });
   }
 }

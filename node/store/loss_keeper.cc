@@ -58,7 +58,7 @@ absl::Status LossKeeper::End() {
   return absl::OkStatus();
 }
 
-absl::Status LossKeeper::Accept(absl::string_view id) {
+absl::Status LossKeeper::CheckAcceptable(absl::string_view id) const {
   if (!is_open_) return absl::FailedPreconditionError("this node has no loss to accept");
   if (id != this->id()) {
     return absl::FailedPreconditionError(
@@ -66,7 +66,7 @@ absl::Status LossKeeper::Accept(absl::string_view id) {
   }
   if (has_returned_)
     return absl::FailedPreconditionError("the disk works again, and the node reads its log anew");
-  return End();
+  return absl::OkStatus();
 }
 
 size_t LossKeeper::unread_page_count() const { return is_open_ ? report_.unread_pages.size() : 0; }

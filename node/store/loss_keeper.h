@@ -39,8 +39,8 @@ class LossKeeper {
   // Ends the loss, if it is open: compaction may then remove what could not be read. Errors as
   // MembersKeeper::Change and Engine::AcceptLoss.
   absl::Status End();
-  // The same for an operator. FAILED_PRECONDITION unless the loss is open and has this `id`.
-  absl::Status Accept(absl::string_view id);
+  // FAILED_PRECONDITION unless an operator who names `id` may end the loss.
+  absl::Status CheckAcceptable(absl::string_view id) const;
 
   bool is_open() const { return is_open_.load(); }
   // Whether a page was read that the start has missed, so that the store is to be opened again.

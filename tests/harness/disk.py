@@ -2,11 +2,13 @@
 
 import fcntl
 import os
+import struct
 from pathlib import Path
 
 from tests import harness
 
 LIBRARY = Path(harness.SLIPSTREAMD).parents[1] / "tests/faults/disk_trouble.so"
+SECTOR_BYTES = 4096
 
 
 class Disk:
@@ -21,6 +23,17 @@ class Disk:
 
   def fill(self):
     (self.directory / "full").touch()
+
+  def spoil(self, data_directory: str, value: bytes):
+    """A sector of the log within `value`, which spans three, cannot be read until `mend`."""
+    (path, offset), = ((path, offset) for path in Path(data_directory).glob("*.log")
+                       if (offset := path.read_bytes().find(value[:64])) >= 0)
+    sector = (offset // SECTOR_BYTES + 1) * SECTOR_BYTES
+    (self.directory / "sector").write_bytes(struct.pack("q", sector))
+    (self.directory / "unreadable").symlink_to(path)
+
+  def mend(self):
+    (self.directory / "unreadable").unlink()
 
   def hang(self):
     if self._gate is None:

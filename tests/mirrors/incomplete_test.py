@@ -1,11 +1,13 @@
 #!/usr/bin/python3
 """Neither an edge nor its mirrors take for absent what a new disk or a damaged side cannot see."""
 
+import re
 import shutil
 
 from tests import harness
 from tests.harness import cluster, wait_until_none
 from tests.harness.cluster import outcome_of
+from tests.harness.disk import SECTOR_BYTES, Disk
 from tests.harness.edges import SECONDS_MAX, kv, mirror_of, put_all, values, wait_for_problem
 from tests.mirrors.pair import PREFIXES, HubAndEdgeTestCase, ask, noise
 
@@ -124,6 +126,38 @@ class DamageTest(HubAndEdgeTestCase):
     self.assertIn("damaged", self.ctl(edge, "root", "--prefix=shop/", code=5).text)
     edge.delete(b"shop/25 damaged")
     self.assert_mirrored(edge, self.hub)
+
+
+class UnreadTest(HubAndEdgeTestCase):
+  UNSENT = noise(3 * SECTOR_BYTES)
+
+  def setUp(self):
+    """The edge starts while it cannot read a write that its hub has not had."""
+    super().setUp()
+    self.edge, self.disk = self.start_edge(), Disk(self.path("disk"))
+    self.edge.put(b"shop/1", b"sent")
+    self.assert_mirrored(self.edge, self.hub)
+    self.hub.stop()
+    self.edge.put(b"shop/1", self.UNSENT)
+    self.edge.put(b"shop/2", b"later")
+    self.edge.kill()
+    self.disk.spoil(self.edge.directory, self.UNSENT)
+    self.edge.program = self.disk.program
+    self.hub.start()
+    wait_for_problem(self.edge.start(), b"shop/", "the upload waits")
+
+  def test_the_upload_goes_on_by_itself_when_the_disk_works_again(self):
+    self.disk.mend()
+    wait_until_none(
+        lambda: values(self.hub, b"shop/") != {b"shop/1": self.UNSENT, b"shop/2": b"later"})
+
+  def test_an_upload_whose_loss_was_accepted_stops_until_it_is_resumed(self):
+    loss = re.search(r"`slipctl\s+accept-loss\s+(\w+)`", self.edge.slipctl("status").text)[1]
+    self.ctl(self.edge, "accept-loss", loss)
+    wait_for_problem(self.edge, b"shop/", "has lost data")
+    self.assertEqual(values(self.hub, b"shop/"), {b"shop/1": b"sent"})
+    self.ctl(self.edge, "mirror", "resume", "--yes")
+    self.assertEqual(values(self.hub, b"shop/"), {b"shop/1": b"sent", b"shop/2": b"later"})
 
 
 if __name__ == "__main__":

@@ -142,10 +142,9 @@ TEST_P(LostRecordsTest, DamagedNodesHealEachOtherButOnlyAnOperatorEndsTheLoss) {
   Settle();
   EXPECT_EQ(Everywhere("a"), "value-a value-a value-a");
   EXPECT_EQ(Lacking(), "LLL");
-  EXPECT_THAT(store(0).loss().Accept(store(1).loss().id()),
+  EXPECT_THAT(store(0).loss().CheckAcceptable(store(1).loss().id()),
               StatusIs(absl::StatusCode::kFailedPrecondition));
-  for (size_t index = 0; index < 3; ++index)
-    ASSERT_OK(store(index).loss().Accept(store(index).loss().id()));
+  for (size_t index = 0; index < 3; ++index) ASSERT_OK(store(index).loss().End());
   ExpectFullService();
   EXPECT_EQ(Everywhere("c"), "value-c value-c value-c");
 }
@@ -154,8 +153,7 @@ TEST_P(LostRecordsTest, AnOperatorGivesUpWhatNoNodeReads) {
   KillAll();
   for (size_t index = 0; index < 3; ++index) Lose(index, "value-a");
   Settle();
-  for (size_t index = 0; index < 3; ++index)
-    ASSERT_OK(store(index).loss().Accept(store(index).loss().id()));
+  for (size_t index = 0; index < 3; ++index) ASSERT_OK(store(index).loss().End());
   ExpectFullService();
   EXPECT_EQ(Everywhere("a"), "- - -");
   EXPECT_EQ(Everywhere("b"), "value-b value-b value-b");

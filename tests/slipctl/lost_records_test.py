@@ -45,6 +45,7 @@ class LostRecordsTest(SlipctlTestCase):
     self.expect(OK, nodes, "snapshot", "fetch", backups, "--keep=1", "--allow-behind")
     self.assertTrue(pathlib.Path(good).exists())
 
+    self.assertNotIn("absent", slipctl(nodes[0], "explain", "k").text)
     self.assertIn("is another", slipctl(nodes[0], "accept-loss", "0" * 16).error)
     (loss,) = self.loss_of(nodes[2])
     self.assertIn(nodes[2].endpoint, self.expect(OK, nodes, "accept-loss", loss).text)
