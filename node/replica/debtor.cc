@@ -11,6 +11,20 @@
 #include "node/replica/read_sources.h"
 
 namespace slipstream::node {
+namespace {
+
+// A node counts as cut off when the members that it cannot reach have not called for so long.
+constexpr int kQuietCycles = 5;
+
+bool ReachesMajority(const ProtocolState& state) {
+  const auto is_present_voter = [&state](const gossip::Member* member) {
+    return member->role == gossip::MemberRole::kVoter && state.peer_marks.Find(*member) != nullptr;
+  };
+  const size_t count = std::ranges::count_if(state.members().others(), is_present_voter);
+  return 2 * (count + (state.peer_marks.is_voter() ? 1 : 0)) > state.peer_marks.voter_count();
+}
+
+}  // namespace
 
 void Debtor::BeginStep(const Moment& moment) {
   gossip::Debt& debt = state_.debt;
@@ -33,7 +47,8 @@ void Debtor::BeginStep(const Moment& moment) {
     debt.OnSoftWaitInVain(moment.now);
     state_.has_changed = true;
   }
-  if (moment.now >= debt.next_review()) state_.has_changed = true;
+  if (moment.now >= debt.next_review() || is_holding_ != MayBeMerelyCongested(moment.now))
+    state_.has_changed = true;
 }
 
 void Debtor::HurryAwaited(absl::Time now) {
@@ -53,7 +68,26 @@ void Debtor::EndStep(const Moment& moment) {
           : INT64_MAX;
 }
 
+void Debtor::NoteLapses(absl::Time now) {
+  if (ReachesMajority(state_)) {
+    lapsed_ = {};
+  } else if (state_.debt.kind() == gossip::DebtKind::kHard) {
+    for (const gossip::MemberWrites& each : state_.debt.owed()) {
+      if (state_.peer_marks.Find(each.node_id) != nullptr) continue;
+      lapsed_.Add(each.writes);
+      lapsed_at_ = now;
+    }
+  }
+}
+
+bool Debtor::MayBeMerelyCongested(absl::Time now) const {
+  return !lapsed_.empty() && !state_.store.ledger().Covers(lapsed_) &&
+         now < std::max(lapsed_at_, state_.last_meeting) + kQuietCycles * state_.gossiper.cycle();
+}
+
 void Debtor::Review(const Moment& moment) {
+  NoteLapses(moment.now);
+  is_holding_ = MayBeMerelyCongested(moment.now);
   const absl::Time future = moment.wall + state_.options.clock_skew_max;
   state_.debt.Review({.now = moment.now,
                       .future = base::HlcFromTime(future),
@@ -74,7 +108,7 @@ void Debtor::Describe(absl::Time now, ClusterView& view) const {
   view.is_blank = IsBlank(state_);
   // Keys that the node has brought along are not the cluster's to judge until they are merged.
   if (HasOwnKeys(state_)) return;
-  view.debt = state_.debt.kind();
+  view.debt = is_holding_ ? gossip::DebtKind::kUnknown : state_.debt.kind();
   if (view.debt == gossip::DebtKind::kUnknown) return;
   ReadSources sources = FindReadSources(state_, now);
   if (sources.can_vouch || sources.are_expected || sources.is_founding || state_.own.is_stale) {

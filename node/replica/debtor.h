@@ -51,11 +51,19 @@ class Debtor {
 
  private:
   void HurryAwaited(absl::Time now);
+  // Keeps what is hard and owed to members that have just gone out of reach.
+  void NoteLapses(absl::Time now);
+  // Whether the node, without a majority, still lacks some of that, and may not be cut off after
+  // all. On a thin link its own catch-up makes the answers late, while the voters' calls arrive.
+  bool MayBeMerelyCongested(absl::Time now) const;
 
   ProtocolState& state_;
   absl::Time next_tick_ = absl::InfiniteFuture();
   uint64_t clock_era_ = 0;
-  size_t taken_count_ = 0;  // Of the debts that this step has taken from `new_debts_`.
+  gossip::Token lapsed_;  // Since the node has last reached a majority.
+  absl::Time lapsed_at_ = absl::InfinitePast();
+  bool is_holding_ = false;  // As MayBeMerelyCongested, at the last Review.
+  size_t taken_count_ = 0;   // Of the debts that this step has taken from `new_debts_`.
 
   std::atomic<gossip::DebtKind> kind_ = gossip::DebtKind::kUnknown;
   std::atomic<bool> is_blank_ = false;

@@ -114,6 +114,8 @@ void Choose(Members members, const ProtocolState& state, ReadSources& sources) {
 
 bool IsBlank(const ProtocolState& state) {
   const std::shared_ptr<const MembersFile> file = state.store.members().saved();
+  // Its clients have had no other keys than these.
+  if (HasOwnKeys(state) && !file->is_merging) return false;
   // A node that has run alone without keys is ready, until its flags name a cluster.
   return file->is_blank ||
          (state.phase == gossip::Phase::kOutside && file->is_pristine && !HasOwnKeys(state));

@@ -38,6 +38,27 @@ constexpr std::array kDifferenceBounds = {
 constexpr absl::Duration kScopePause = absl::Milliseconds(20);
 // A node with a full disk rests for so many times as long as it has searched for deletes in vain.
 constexpr int kRestPerSearch = 10;
+// A round trip counts as shorter than another if it is by so much below half of that.
+constexpr absl::Duration kNearerBy = absl::Milliseconds(5);
+
+// Returns a voter that is nearer than `source`, and is owed something or has all that `source` is.
+absl::optional<gossip::NodeId> FindNearer(gossip::NodeId source, const ProtocolState& state) {
+  const gossip::Member* const far = state.members().FindReachable(source);
+  if (far == nullptr) return absl::nullopt;
+  for (const gossip::Member* const member : state.members().others()) {
+    const gossip::PeerMarks::Peer* const peer = state.peer_marks.Find(*member);
+    const auto can_pay = [&](const gossip::MemberWrites& owed) {
+      return owed.node_id == member->node_id() ||
+             (owed.node_id == source && state.store.ledger().Implies(peer->marks, owed.writes));
+    };
+    if (peer != nullptr && member->role == gossip::MemberRole::kVoter &&
+        member->round_trip + kNearerBy <= far->round_trip / 2 &&
+        state.peer_marks.IsInEpoch(*peer) && state.plan.ErrorOf(member->node_id()).ok() &&
+        std::ranges::any_of(state.debt.owed(), can_pay))
+      return member->node_id();
+  }
+  return absl::nullopt;
+}
 
 }  // namespace
 
@@ -164,6 +185,7 @@ void Repairer::Take(gossip::AuditAction action, gossip::NodeId node_id, absl::Ti
 }
 
 void Repairer::BeginCatchUp(absl::Time now) {
+  TurnToNearer(now);
   retry_at_ = state_.plan.NextPauseEnd(now);
   if (catch_up_.has_value() || merger_.has_value() || HasLeft(state_.phase)) return;
   // It would lose its right to merge with the first record of another node.
@@ -180,6 +202,17 @@ void Repairer::BeginCatchUp(absl::Time now) {
     return;
   }
   if (const auto source = state_.plan.Next(now)) Begin(*source, Repair::Purpose::kCatchUp, now);
+}
+
+// A node that went on over the long link would fall behind its own majority.
+void Repairer::TurnToNearer(absl::Time now) {
+  if (!catch_up_.has_value() || catch_up_->purpose() != Repair::Purpose::kCatchUp || has_turned_)
+    return;
+  const absl::optional<gossip::NodeId> nearer = FindNearer(catch_up_->node_id(), state_);
+  if (!nearer.has_value()) return;
+  PostponeCatchUp(now);
+  Begin(*nearer, Repair::Purpose::kCatchUp, now);
+  has_turned_ = true;
 }
 
 void Repairer::BeginFullRepair(absl::Time now) {
@@ -258,6 +291,7 @@ void Repairer::Begin(gossip::NodeId source, Repair::Purpose purpose, absl::Time 
   catch_up_.emplace(&state_, source, purpose, now,
                     RepairRun::Inheritance{.sampled = std::exchange(peers_[source].sampled, {})});
   catch_up_round_ = state_.round.number();
+  has_turned_ = false;
   state_.debt.OnCatchUpBegun(source);
   lost_at_begin_ = state_.store.clock_trust().lost();
   source_ = gossip::Believed(state_.peer_marks, peer);

@@ -96,6 +96,7 @@ class Repairer {
   // Whether a difference of roots with `theirs` can mean anything.
   bool IsComparable(const gossip::Heartbeat& theirs, const gossip::Heartbeat& own) const;
   void EndCatchUp(const Repair::Outcome& outcome, absl::Time now);
+  void TurnToNearer(absl::Time now);
   // Ends the catch-up, which is then due again from `time` on.
   void PostponeCatchUp(absl::Time time);
   // A healing from that member has ended. Gives the lost values up if all were asked.
@@ -111,6 +112,7 @@ class Repairer {
   Seating& seating_;
   std::map<gossip::NodeId, Peer> peers_;
   absl::optional<RepairRun> catch_up_;
+  bool has_turned_ = false;      // TurnToNearer has begun the catch-up, so that runs to its end.
   uint64_t catch_up_round_ = 0;  // Round::number when the catch-up began.
   storage::LostValueStats lost_at_begin_;
   gossip::EpochProgress source_;                  // The progress of its source at that time.

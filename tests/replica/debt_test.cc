@@ -63,6 +63,7 @@ class DebtTest : public testing::Test, public Client {
                          std::holds_alternative<PushRecordsRequest>(request);
     if (spreads && (backlogs_.contains(from) || backlogs_.contains(to)))
       return absl::DeadlineExceededError("the backlog takes its time");
+    if (from == 2 && is_congested_) return absl::DeadlineExceededError("the answer is late");
     if (admits_nobody_ && std::holds_alternative<ChooseEpochRequest>(request))
       return absl::DeadlineExceededError("the next epoch takes its time");
     if (!std::holds_alternative<ReadVersionsRequest>(request)) return absl::nullopt;
@@ -177,6 +178,7 @@ class DebtTest : public testing::Test, public Client {
   std::set<size_t> backlogs_;  // No push or repair moves records to or from these nodes.
   std::set<size_t> silent_;    // They answer no read-through.
   bool admits_nobody_ = false;
+  bool is_congested_ = false;  // The node 2 is called, but gets no answers.
   size_t asked_count_ = 0;
   size_t node_ = 2;
   bool allows_behind_ = false;
@@ -352,6 +354,35 @@ TEST_F(DebtTest, ADebtLapsesWithItsMember) {
   cluster_.Kill(0);
   Pass(2);
   EXPECT_EQ(Count(), "1");
+}
+
+TEST_F(DebtTest, ADebtOutlastsLateAnswersWhileItsMembersCall) {
+  MissByReboot();
+  Pass(1);
+  is_congested_ = true;
+  for (int round = 0; round < 10; ++round) {
+    Pass(1);
+    ASSERT_EQ(Get(), "NODE_STALE") << round;
+    ASSERT_EQ(Count(), "NODE_STALE") << round;
+  }
+  cluster_.Isolate(2, true);
+  Pass(7);
+  EXPECT_EQ(Get(), "1");
+}
+
+TEST_F(DebtTest, ALoneNodeServesOnWhenItIsGivenPeers) {
+  for (size_t index = 0; index < 3; ++index) cluster_.Kill(index);
+  cluster_.PutBack(2, std::make_unique<storage::MemoryFileSystem>());
+  cluster_.StartWith(2, [](ReplicaOptions& options) { options.peers.clear(); });
+  Pass(1);
+  cluster_.Put(2, "k", "7");
+  Pass(1);
+  cluster_.Kill(2);
+  cluster_.Start(2);
+  Pass(3);
+  EXPECT_EQ(Get("unknown"), "-");
+  EXPECT_EQ(Count(), "1");
+  EXPECT_EQ(Increment(), "8");
 }
 
 TEST_F(DebtTest, AReturningMachineIsAskedButHoldsTheMajorityUpOnlyWhileItAnswers) {

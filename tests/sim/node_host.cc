@@ -110,7 +110,7 @@ void NodeHost::ReplaceDisk(std::unique_ptr<storage::MemoryFileSystem> disk,
                            Replacement replacement) {
   SLIP_CHECK(!is_up());
   Record("other disk", life_, static_cast<uint64_t>(replacement));
-  disk_ = std::move(disk);
+  former_disks_.push_back(std::exchange(disk_, std::move(disk)));
   disk_->set_write_queue_depth(1 + index_ % 2);
   world_->Tell(&Checker::OnReplaced, index_, replacement);
 }

@@ -213,6 +213,8 @@ class NodeHost {
   base::Random rng_;  // Of the host: delays and crashes.
   base::Random replica_rng_;
   NodeClock clock_;
+  // Calls of an earlier life may still hold their files.
+  std::vector<std::unique_ptr<storage::MemoryFileSystem>> former_disks_;
   std::unique_ptr<storage::MemoryFileSystem> disk_;
   std::vector<NodeHost*> hosts_;
   std::unique_ptr<node::Replica> replica_;  // Null while it is down.

@@ -4,6 +4,7 @@
 #include <deque>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -36,6 +37,8 @@ class Run {
         users_(hosts_, &world_, &truth_, rng_.Fork()),
         accidents_(hosts_, &world_, &truth_, &users_, rng_.Fork()),
         rows_(MakeRows(&users_)) {}
+  // After a failure calls may be under way, which hold files of the machines' disks.
+  ~Run() { std::exchange(world_.scheduler, Scheduler(world_.scheduler.now())); }
 
   SimulationResult Play() {
     Found();

@@ -3,8 +3,9 @@
 namespace slipstream::sim::plain {
 namespace {
 
-// With the default interval, a silent member counts as reachable for about 8 s.
-constexpr absl::Duration kSilenceTime = absl::Seconds(10);
+// With the default interval, a silent member counts as reachable for about 8 s. A node that knows
+// itself behind waits 5 s more for a call from it.
+constexpr absl::Duration kSilenceTime = absl::Seconds(15);
 
 }  // namespace
 
