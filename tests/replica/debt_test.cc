@@ -376,7 +376,7 @@ TEST_F(DebtTest, ALoneNodeServesOnWhenItIsGivenPeers) {
   cluster_.StartWith(2, [](ReplicaOptions& options) { options.peers.clear(); });
   Pass(1);
   cluster_.Put(2, "k", "7");
-  Pass(1);
+  ASSERT_OK(cluster_.at(2).Close());
   cluster_.Kill(2);
   cluster_.Start(2);
   Pass(3);
