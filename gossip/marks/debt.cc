@@ -71,8 +71,11 @@ void Debt::Owe(const MemberWrites& writes, uint64_t last_call, absl::Time now) {
 void Debt::OnCatchUpBegun(NodeId node_id) {
   const auto found = claims_.find(node_id);
   if (found == claims_.end()) return;
-  found->second.pursued = found->second.latest;
-  found->second.pursued.Add(found->second.named);
+  Claim& claim = found->second;
+  claim.pursued = claim.latest;
+  claim.pursued.Add(claim.named);
+  // `latest` no longer has an orphan whose writer has come back.
+  claim.pursued.Add(claim.due);
 }
 
 void Debt::OnFetchedAll(NodeId node_id, bool has_marks) {
