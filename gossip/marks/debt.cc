@@ -6,6 +6,17 @@
 #include "gossip/contact.h"
 
 namespace slipstream::gossip {
+namespace {
+
+// Returns the part of `writes` that is not held back.
+Token Before(base::Hlc future, const Token& writes) {
+  Token before;
+  for (const base::Version& version : writes)
+    before.Add(base::Version{std::min(version.hlc, future - 1), version.actor});
+  return before;
+}
+
+}  // namespace
 
 void Debt::set_pace(absl::Duration interval, absl::Duration cycle) {
   interval_ = interval;
@@ -145,6 +156,9 @@ void Debt::ReviewClaim(const Member& member, const Outlook& outlook, Tally& tall
     if (outlook.now < told.due_at && !ledger_.Covers(told.writes)) break;
     claim.due.Add(told.writes);
   }
+  // What a catch-up holds back is still owed when the clock has been set right.
+  for (Token* const writes : {&claim.pursued, &claim.fetched})
+    *writes = Before(outlook.future, *writes);
   const bool can_be_paid = IsSeated(member.role) && CanBePaid(*peer, outlook);
   const bool is_creditor = can_be_paid && member.role == MemberRole::kVoter;
   for (Token* const writes : {&claim.due, &claim.at_meeting, &claim.at_return, &claim.named})

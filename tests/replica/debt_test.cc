@@ -415,6 +415,22 @@ TEST_F(DebtTest, OneFastClockDoesNotStopTheOthers) {
   EXPECT_EQ(Count(), "1");
 }
 
+TEST_F(DebtTest, WhatASlowClockHasHeldBackIsOwedWhenThatIsSetRight) {
+  cluster_.Kill(2);
+  cluster_.SetClock(2, -absl::Hours(2));
+  cluster_.Start(2);
+  Pass(5);
+  cluster_.Put(0, "a", "1");
+  Pass(20);
+  ASSERT_EQ(Kind(), DebtKind::kHeldBack);
+  backlogs_ = {2};
+  cluster_.SetClock(2, absl::ZeroDuration());
+  Pass(3);
+  EXPECT_EQ(Count(), "NODE_STALE");
+  Pay();
+  EXPECT_EQ(Count(), "2");
+}
+
 TEST_F(DebtTest, AQuorumWriteThatAFastClockHasShadowedIsNotAcknowledged) {
   LeaveVersionFromTheFuture();
   Replica& writer = cluster_.at(2);
