@@ -193,6 +193,7 @@ void Copier::Plan(absl::Time now) {
                         .keeps = state_.keeps,
                         .prunes = prunes,
                         .copied = state_.copied,
+                        .own_after = state_.own_after,
                         .resumed = state_.resumed,
                         .side = state_.resume.has_value() ? state_.resume->side : ResumeSide::kNone,
                         .asks_first = state_.resume.has_value() && state_.resume->asks_first};
@@ -232,6 +233,10 @@ void Copier::Prepare(Deed deed, size_t index, absl::Time now) {
     case Deed::kCountDoomed:
       ++tally.doomed;
       return;
+    case Deed::kSkipConflict:
+      return skipped_.Add(
+          entry.key,
+          {.why = absl::FailedPreconditionError("the hub has another value"), .is_gap = true});
     case Deed::kSkipDamaged:
       return Skip(index, absl::DataLossError("it is damaged at the hub"),
                   SkippedKeys::Until::kLater);

@@ -72,7 +72,10 @@ Deed PlanFetch(const KeySides& key, const PlanTerms& terms) {
     if (key.at_hub == LiveContent(key.at_edge, terms.now))
       return key.is_hub_noted ? Deed::kNothing : Deed::kNote;
     // The hub has had a clean record, so a client must not go on from that.
-    return key.at_edge.hlc <= terms.copied ? Deed::kRefresh : Deed::kNothing;
+    if (key.at_edge.hlc <= terms.copied) return Deed::kRefresh;
+    // A record from before a restore or a loss may have been sent, and replaced, since.
+    const bool may_be_old = key.at_edge.hlc <= terms.own_after && !key.is_hub_noted && !terms.keeps;
+    return may_be_old ? Deed::kSkipConflict : Deed::kNothing;
   }
   if (key.is_damaged_at_hub) return Deed::kSkipDamaged;
   return key.at_hub.has_value() && !HasOtherDamagedValue(key) ? Deed::kFetch : Deed::kNothing;

@@ -26,9 +26,10 @@ struct PlanTerms {
   absl::Duration clock_skew_max = {};
   // The rest is of an upload.
   bool keeps = false;
-  bool prunes = false;    // Its tombstones may be gone, so what the edge lacks counts as deleted.
-  base::Hlc copied = 0;   // As Pairing::copied_hlc.
-  base::Hlc resumed = 0;  // As Pairing::resumed_hlc.
+  bool prunes = false;      // Its tombstones may be gone, so what the edge lacks counts as deleted.
+  base::Hlc copied = 0;     // As Pairing::copied_hlc.
+  base::Hlc own_after = 0;  // As PrefixGaps::own_after.
+  base::Hlc resumed = 0;    // As Pairing::resumed_hlc.
   ResumeSide side = ResumeSide::kNone;
   bool asks_first = false;  // As in ResumeOrder.
 };
@@ -61,10 +62,11 @@ enum class Deed {
   kOverrule,  // The edge's record will be uploaded, so both set the hub's value aside.
   kDrop,      // Takes a fetch back at the edge, and keeps a copy of what the hub will lose.
   kCountConflict,
-  kCountDoomed,  // The edge would delete it.
-  kSkipDamaged,  // The hub cannot give the value that the edge needs.
-  kSkipUnsent,   // The edge cannot read a value that its history lacks.
-  kSkipExpired,  // It has long expired by the edge's clock, but not by the hub's.
+  kCountDoomed,   // The edge would delete it.
+  kSkipConflict,  // Only a resume tells whether the edge's record is the later one.
+  kSkipDamaged,   // The hub cannot give the value that the edge needs.
+  kSkipUnsent,    // The edge cannot read a value that its history lacks.
+  kSkipExpired,   // It has long expired by the edge's clock, but not by the hub's.
 };
 
 // All functions are thread-safe.

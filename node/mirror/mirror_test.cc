@@ -193,6 +193,17 @@ TEST_F(MirrorTest, AnOldDiskOwnsOnlyWhatItHasWrittenAfterItsPairing) {
   EXPECT_TRUE(gaps_.IsOwn("p/a", {.hlc = 101}));
 }
 
+TEST_F(MirrorTest, AnOldRecordThatTheHubContradictsStaysAGap) {
+  edge_.Set("p/a", KeyContent{.value = "1000", .hlc = 50});
+  hub_.Set("p/a", KeyContent{"1001"});
+  const Pairing marked{.anchor = kUsedUpload, .stage = MirrorStage::kFetching, .is_suspect = true};
+  edge_.Set(PairingKeyOf("p/"), KeyContent{.value = ToString(marked), .hlc = 100});
+  Start(kUsedUpload);
+  EXPECT_EQ(mirror_->Report().phase, MirrorPhase::kStopped);
+  EXPECT_TRUE(IsGap("p/a"));
+  EXPECT_FALSE(IsGap("p/b"));
+}
+
 TEST_F(MirrorTest, AnUploadFetchesNothingOverUnreadPages) {
   hub_.Set("p/a", KeyContent{"sent"});
   edge_has_unread_pages_ = true;

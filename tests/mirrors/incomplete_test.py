@@ -62,18 +62,23 @@ class BlankTest(HubAndEdgeTestCase):
 
   def test_a_restored_disk_does_not_count_on_from_its_snapshot(self):
     edge = self.start_till()
-    saved = self.ctl(edge, "snapshot", "fetch", self.path("backup"), "-o", "json").json["path"]
+    self.hub.stop()
     self.assertEqual(count_on(edge, b"shop/receipt"), 1001)
+    saved = self.ctl(edge, "snapshot", "fetch", self.path("backup"), "-o", "json").json["path"]
+    self.hub.start()
+    self.assertEqual(count_on(edge, b"shop/receipt"), 1002)
     self.assert_mirrored(edge, self.hub)
     edge.stop()
     self.hub.stop()
     self.ctl(edge, "snapshot", "restore", saved, "--data-dir", self.path("restored"))
     restored = self.start_edge(name="restored")
     self.assertEqual(outcome_of(count_on, restored, b"shop/receipt"), GAP)
-    self.assertEqual(restored.get(b"shop/receipt").value, b"1000")
+    self.assertEqual(restored.get(b"shop/receipt").value, b"1001")
     self.hub.start()
     cluster.wait_for_outcome("KEY_NOT_FOUND", restored.get, b"shop/none")
-    self.assertEqual(count_on(restored, b"shop/receipt"), 1002)
+    self.assertEqual(outcome_of(count_on, restored, b"shop/receipt"), GAP)
+    self.ctl(restored, "mirror", "resume", "--prefer=hub")
+    self.assertEqual(count_on(restored, b"shop/receipt"), 1003)
 
   def test_each_member_of_a_new_edge_is_blank_until_one_has_asked_the_hub(self):
     self.hub.stop()
@@ -107,7 +112,7 @@ class DamageTest(HubAndEdgeTestCase):
     cluster.wait_for_outcome(GAP, edge.get, b"config/0")
     self.assertEqual(outcome_of(edge.get, b"config/25 damaged"), GAP)
     self.assertEqual(mirror_of(edge, b"config/").agreed_at_ms, 0)
-    self.assertIn("damaged", self.ctl(edge, "root", "--prefix=config/", code=5).text)
+    self.assertIn(GAP, self.ctl(edge, "root", "--prefix=config/", code=4).error)
     self.hub.put(b"config/25 damaged", b"again")
     self.assert_mirrored(edge, self.hub)
     self.assertEqual(outcome_of(edge.get, b"config/0"), "KEY_NOT_FOUND")
