@@ -17,6 +17,8 @@
 #include "node/service/read_run.h"
 #include "node/service/read_through.h"
 #include "node/service/service.h"
+#include "node/store/replica_store.h"
+#include "storage/entry.h"
 
 namespace slipstream::node {
 namespace {
@@ -107,7 +109,7 @@ class KeyErrand : public std::enable_shared_from_this<KeyErrand> {
     const ReadSources& sources = view->read_sources;
     const bool is_over = time_left_ <= absl::ZeroDuration() || consistency_.client().is_gone();
     awaits_token_ = awaits_token_ && !consistency_.IsMet();
-    if (sources.is_founding && !is_over && LacksKey()) return Pause();
+    if (sources.is_founding && !is_over && NeedsFounding()) return Pause();
     if (is_unknown || sources.are_expected) return is_over ? Refuse() : Pause();
     if (sources.peers.empty()) return End(Behind::kRefused);
     const bool is_soft = view->debt == gossip::DebtKind::kSoft;
@@ -120,9 +122,18 @@ class KeyErrand : public std::enable_shared_from_this<KeyErrand> {
     Ask(sources, is_soft);
   }
 
-  bool LacksKey() const {
-    return std::ranges::any_of(key_ids_, [this](const base::KeyId& key_id) {
-      return service_.replica->store().VersionOf(key_id).hlc == 0;
+  // Whether a blank node might refuse the call, which the founding of its cluster ends.
+  bool NeedsFounding() const {
+    ReplicaStore& store = service_.replica->store();
+    const absl::Time now = service_.host->Now();
+    return !std::ranges::all_of(key_ids_, [&](const base::KeyId& key_id) {
+      bool is_served = false;
+      store.VisitEntries({.first = key_id, .last = key_id}, 1, [&](const storage::Entry& entry) {
+        is_served = entry.version.actor == store.actor() ||
+                    (use_ == Consistency::Use::kRead && !storage::IsHidden(entry, now));
+        return false;
+      });
+      return is_served;
     });
   }
 

@@ -99,6 +99,9 @@ gossip::Election::Outlook Group::LookAround(const ClusterView& cluster, absl::Du
   std::erase_if(outlook.mates, [&own](const GroupStanding& each) {
     return each.group != own.group || each.node_id == own.node_id;
   });
+  // While it still expects help, a blank node has no condition that says so.
+  if (!own.is_active() && cluster.is_blank && !cluster.read_sources.can_vouch)
+    outlook.ability = Ability::kNone;
   // That is no cause for a handover, as it passes by itself.
   if (!own.is_active() && (!cluster.awaited.empty() || IsBehind(cluster.debt)))
     outlook.ability = std::min(outlook.ability, Ability::kImpaired);
