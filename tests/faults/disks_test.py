@@ -119,7 +119,7 @@ class DisksTest(cluster.GrpcTestCase):
       nonlocal count
       nodes[1].put(b"large%d" % count, bytes(500_000), level=kv.LEVEL_QUORUM)
       count += 1
-      return "far_behind" in [each.kind for each in nodes[0].report().conditions.items]
+      return "catching_up" in [each.kind for each in nodes[0].report().conditions.items]
 
     wait_until(is_behind, cluster.SECONDS_MAX, "the full node knows that it lacks keys")
     counted = harness.slipctl("count", endpoint=",".join(node.endpoint for node in nodes))

@@ -946,8 +946,9 @@ class FakeNodeTest(harness.TestCase):
     for code, reason, exit_code in cases:
       self.fake.add(fake_node.KV + "Get", fake_node.refuse(code, "in words", reason))
       result = slipctl("get", "a", endpoint=self.fake.endpoint)
-      self.assertEqual((result.code, result.text, result.error),
-                       (exit_code, "", f"slipctl: in words ({reason})\n"))
+      self.assertEqual((result.code, result.text), (exit_code, ""))
+      hint = r"\n.*--allow-behind" * (exit_code == CORRUPT)
+      self.assertRegex(result.error, rf"\Aslipctl: in words{hint} \({reason}\)\n\Z")
 
   def test_does_not_believe_a_proof(self):
     self.fake.add(fake_node.ADMIN + "Prove", lambda request, context: b"")

@@ -77,8 +77,10 @@ class DistanceTest(ports.RedisTestCase):
     net.heal_packets()
 
     def differs() -> bool:
-      self.assertEqual([site("keys", "session:[nf]*") for site in keys], [[], []])
-      return len({node.report().key_count for node in self.nodes}) > 1
+      answers = [site("keys", "session:[nf]*") for site in keys]
+      lists = [each for each in answers if not str(each).startswith("-LOADING NODE_STALE")]
+      self.assertEqual(lists, [[]] * len(lists))
+      return lists != answers or len({node.report().key_count for node in self.nodes}) > 1
 
     wait_until_none(differs)
     self.assertIsNone(self.far("get", "session:unseen"))

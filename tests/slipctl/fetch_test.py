@@ -60,11 +60,12 @@ class Between(fake_node.FakeNode):
   def __init__(self, target: str, change):
     self._target, self._change = target, change
     self.call_count = 0
-    super().__init__({})
+    scan = fake_node.KV + "Scan"
+    super().__init__({scan: fake_node.forward(target, scan)})
 
   def service(self, handler_call_details):
     if handler_call_details.method != FETCH:
-      return None
+      return super().service(handler_call_details)
     return grpc.stream_stream_rpc_method_handler(self._answer, Request.FromString,
                                                  Response.SerializeToString)
 

@@ -168,7 +168,9 @@ class NodeTest(SlipctlTestCase):
     self.assertEqual(answers, [])
 
   def test_an_empty_range_is_held_to_the_level_of_the_node(self):
-    alone = self.daemon("alone", peers=self.fake().endpoint, flags=("--write-level=all",)).start()
+    alone, other = self.await_votes(self.cluster(2, flags=("--write-level=all",)))
+    other.stop()
+    wait_until(lambda: slipctl(alone, "get", "a", "--level=all").code == UNREACHABLE)
     result = self.expect(UNKNOWN, alone, *WRITES[3])
     self.assertRegex(result.error, "the range is empty on .* level all takes 2 of 2 members")
     self.expect(OK, alone, *WRITES[3], "--level=one")

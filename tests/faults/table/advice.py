@@ -179,6 +179,8 @@ class Operator:
     return True
 
   def delete_folder(self, _: Machine, path: str) -> bool:
+    if not Path(path).exists():  # The node has yet to notice that it is gone.
+      return False
     shutil.rmtree(path)
     return True
 

@@ -72,6 +72,7 @@ class Disk:
     """Unless it `is_real`, it is a file system of its own in memory, which can be made small."""
     self._path = path
     self._is_mounted = not is_real
+    self.has_failed_reads = False
     self.is_hanging = False
     self.data = path / "data"
     self.troubles = path.with_suffix(".troubles")
@@ -103,6 +104,10 @@ class Disk:
     with open(self._path / "foreign", "ab", buffering=0) as file, contextlib.suppress(OSError):
       while True:
         file.write(bytes(1 << 20))
+
+  @property
+  def is_filled(self) -> bool:
+    return (self._path / "foreign").exists()
 
   def give_room(self) -> bool:
     """Makes it large if another program has filled it, and returns whether one has."""
@@ -141,6 +146,7 @@ class Disk:
 
   def set_striped(self, is_striped: bool):
     """Every other stripe of each file cannot be read, though no byte has changed."""
+    self.has_failed_reads = True
     (self.troubles / "striped").touch() if is_striped else _remove(self.troubles / "striped")
 
   def mend(self) -> bool:
@@ -200,6 +206,13 @@ class Machine(cluster.SecureNode):
   @property
   def is_running(self) -> bool:
     return self._process is not None and self._process.poll() is None
+
+  def is_reopening(self) -> bool:
+    """A node whose reads have failed closes its port while it opens its data again."""
+    if not self.disk.has_failed_reads:
+      return False
+    listening = f":{int(self.endpoint.rpartition(':')[2]):04X} 00000000:0000 0A "
+    return listening not in Path("/proc/net/tcp").read_text()
 
   @property
   def clock_error_seconds(self) -> int:

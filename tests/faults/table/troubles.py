@@ -39,14 +39,16 @@ class Lookout:
     if now - self._looked_at > LOOK_SECONDS + site.gossip_seconds:
       self.stalled_seconds += now - self._looked_at
       lonely.update(filter(site.peer_links_of, voters))
+    away = {voter for voter in voters if is_away(voter) or voter.is_reopening()}
     for voter in voters:
       links = site.peer_links_of(voter)
       is_thin = all(link.bytes_per_second < math.inf for link in links)
       troubles = {
-          Trouble.AWAY: is_away(voter),
-          Trouble.CUT_OFF: voter in lonely or all(
-              other in lonely or is_away(other) for other in site.others_than(voter)),
-          Trouble.SLOW: voter.disk.is_hanging or is_thin and not full_links.isdisjoint(links)}
+          Trouble.AWAY: voter in away,
+          Trouble.CUT_OFF: voter in lonely or (lonely | away).issuperset(site.others_than(voter)),
+          # A node that cannot store a new epoch hands nothing over until it can.
+          Trouble.SLOW: (voter.disk.is_hanging or voter.disk.is_filled
+                         or is_thin and not full_links.isdisjoint(links))}
       for trouble in filter(troubles.get, troubles):
         self.timeline.note(voter.name, trouble, self._looked_at, now)
       self._follow_the_links(voter)
