@@ -107,7 +107,9 @@ def till_loses_a_record(site: Site, workload: Workload, till: Till) -> Strike:
     site.edge.kill()
   site.edge.disk.flip_bit(COUNTER + count)
   site.edge.boot()
-  till.sell_some()
+  # The lost record may have been any sale, so the till can number none until the resume.
+  outcome = outcome_of(site.edge.get, TILL + b"sale/0")
+  assert outcome in ("MIRROR_INCOMPLETE", "RECORD_DAMAGED"), f"it says {outcome} of a sale"
   return Strike(cause_of(site, "", "(stopped|damage)"))
 
 
