@@ -90,7 +90,9 @@ void MemorySide::ReadRecords(std::vector<std::string> keys, Reply<std::vector<Ke
   std::vector<KeyRecord> records;
   for (const std::string& key : keys) {
     const MaybeContent content = keys_.Get(key);
-    records.push_back(content.has_value() ? KeyRecord{KeyRecord::State::kStored, *content}
+    records.push_back(content.has_value() ? KeyRecord{.state = KeyRecord::State::kStored,
+                                                      .content = *content,
+                                                      .hlc = content->hlc}
                                           : KeyRecord());
   }
   reply(std::move(records));
