@@ -161,7 +161,9 @@ class UpdateRun : public std::enable_shared_from_this<UpdateRun> {
     auto take = [self = shared_from_this(), keys, level](const QuorumRead::Outcome& outcome) {
       self->TakeAnswer(keys, level, outcome.status());
     };
-    ReadOnce(service_, std::move(keys), level, BriefWait(service_), std::move(take));
+    // A silent member whose last answer was late must not use up the time of the command.
+    const absl::Duration timeout = std::clamp(left, kBriefWait / 2, BriefWait(service_));
+    ReadOnce(service_, std::move(keys), level, timeout, std::move(take));
   }
 
   void AskOnReader() { service_.host->RunOnReader(Step(&UpdateRun::AskOn)); }
