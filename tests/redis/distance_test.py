@@ -29,7 +29,7 @@ class DistanceTest(ports.RedisTestCase):
     self.nodes = [net.start(self, number, f"--redis-listen={host.address}:0", ports.RULES,
                             peers=(1, 2, 3)) for number, host in enumerate(net.hosts, 1)]
     cluster.wait_for_votes(self.nodes)
-    tls = ssl.create_default_context(cafile=f"{net.folder}/admin/ca.crt")
+    self.tls = tls = ssl.create_default_context(cafile=f"{net.folder}/admin/ca.crt")
     tls.load_cert_chain(f"{net.folder}/admin/tls.crt", f"{net.folder}/admin/tls.key")
     self.near, _, self.far = (self.connect_when_ready(node, tls) for node in self.nodes)
 
@@ -77,13 +77,15 @@ class DistanceTest(ports.RedisTestCase):
     net.heal_packets()
 
     def differs() -> bool:
-      answers = [site("keys", "session:[nf]*") for site in keys]
+      # A port that refuses also closes the connection.
+      answers = [self.connect_when_ready(node, self.tls)("keys", "session:[nf]*")
+                 for node in self.nodes[::2]]
       lists = [each for each in answers if not str(each).startswith("-LOADING NODE_STALE")]
       self.assertEqual(lists, [[]] * len(lists))
       return lists != answers or len({node.report().key_count for node in self.nodes}) > 1
 
     wait_until_none(differs)
-    self.assertIsNone(self.far("get", "session:unseen"))
+    self.assertIsNone(self.connect_when_ready(self.nodes[2], self.tls)("get", "session:unseen"))
 
 
 if __name__ == "__main__":
