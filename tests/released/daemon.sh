@@ -26,9 +26,10 @@ build_daemon() (
   [[ ! -f compiler.bazelrc ]] || cp compiler.bazelrc "$work/tree"
   cd "$work/tree"
   # The cache has few of a release's optimized objects once the tree has moved on. So it is cheaper
-  # to optimize nothing, and to join all files of each folder.
+  # to optimize nothing, and to join all files of each folder. GCC 16 rejects an assertion of
+  # Debian's Abseil, so those are off.
   bazel --batch --output_base="$work/output" build --show_progress_rate_limit=20 \
-    --compilation_mode=dbg --copt=-g0 --define=unity=all //node:slipstreamd
+    --compilation_mode=dbg --copt=-g0 --copt=-DNDEBUG --define=unity=all //node:slipstreamd
   # A copy that was interrupted must not pass for the daemon.
   install bazel-bin/node/slipstreamd "$daemon.part"
   mv "$daemon.part" "$daemon"
