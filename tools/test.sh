@@ -24,6 +24,7 @@ default deterministic the tests without threads or clocks
 default other         the other tests without daemons
 default daemons       the tests with daemons, three at a time for each core
 default alone         the tests that assert a limit on time, one at a time
+all     heavy         the tests whose clients keep their daemons busy, one at a time for each core
 all     upgrade       the upgrade from the last release
 all     packages      the packages, installed
 all     libraries     the client libraries, installed
@@ -148,7 +149,7 @@ labels() {
 
 # build FLAG...: the tests of the tier. --all adds the benchmarks and other programs.
 build() {
-  labels 'deterministic|other|integration|solo' >"$scratch/targets"
+  labels 'deterministic|other|integration|heavy|solo' >"$scratch/targets"
   ! $all || echo //... >>"$scratch/targets"
   bazel build --keep_going --show_progress_rate_limit=20 "$@" \
     --target_pattern_file="$scratch/targets"
@@ -198,6 +199,7 @@ run_stage() {
     deterministic | other) test_group "$1" ;;
     daemons) test_group integration "${crowded[@]}" ;;
     alone) test_group solo --local_test_jobs=1 ;;
+    heavy) test_group heavy --local_test_jobs="$(nproc)" ;;
     upgrade) test_upgrade ;;
     packages) "${try_packages[@]}" contents_test processor_test shell_test install_test ;;
     libraries)

@@ -12,7 +12,7 @@ from typing import Iterator
 LEFT_OUT: dict[str, set[str]] = {
     "default": {"all_only", "release_only"}, "all": {"release_only"}, "release": set()}
 # The first of these tags that a test has names its group.
-GROUPS = ("solo", "integration", "deterministic")
+GROUPS = ("solo", "heavy", "integration", "deterministic")
 
 
 def group_of(tags: set[str], tier: str) -> str:

@@ -9,6 +9,7 @@ CASES = [
     ([], "other", "other", "other"),
     (["no_tsan", "integration"], "integration", "integration", "integration"),
     (["integration", "solo"], "solo", "solo", "solo"),
+    (["integration", "heavy"], "heavy", "heavy", "heavy"),
     (["all_only", "manual", "deterministic"], "left_out", "deterministic", "deterministic"),
     (["release_only", "manual", "integration"], "left_out", "left_out", "integration"),
     # A test with daemons never takes its result from the cache.
