@@ -60,7 +60,9 @@ class Lookout:
 
   def is_merely_cut_off(self, machine: Machine) -> bool:
     """Whether its links are cut, and nothing else has happened to it since."""
-    return machine in self._merely_cut and self.has_no_links(machine)
+    # The last look may have come before the test stopped it.
+    return (machine in self._merely_cut and self.has_no_links(machine) and not is_away(machine)
+            and not machine.clock_error_seconds)
 
   def _follow_the_links(self, voter: Machine):
     if not self.has_no_links(voter):
