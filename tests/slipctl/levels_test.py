@@ -172,7 +172,7 @@ class NodeTest(SlipctlTestCase):
     other.stop()
     wait_until(lambda: slipctl(alone, "get", "a", "--level=all").code == UNREACHABLE)
     result = self.expect(UNKNOWN, alone, *WRITES[3])
-    self.assertRegex(result.error, "the range is empty on .* level all takes 2 of 2 members")
+    self.assertRegex(result.error, "the range is empty on .* too few voters")
     self.expect(OK, alone, *WRITES[3], "--level=one")
 
   def test_tells_what_has_superseded_a_write(self):
