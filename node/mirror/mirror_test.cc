@@ -119,7 +119,8 @@ class MirrorTest : public testing::Test, MirrorHost, Executor {
     }
     void Read(std::vector<std::string> keys, gossip::Level level,
               Reply<std::vector<MaybeContent>> reply) override {
-      if (std::ranges::contains(keys, test_.damaged_)) return reply(absl::DataLossError("damaged"));
+      if (std::ranges::count(keys, test_.damaged_) != 0)
+        return reply(absl::DataLossError("damaged"));
       MemorySide::Read(std::move(keys), level, reply);
     }
 

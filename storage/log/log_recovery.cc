@@ -191,7 +191,7 @@ class Recovery {
       if (std::ranges::includes(found.lost, lost)) return bytes;
       return absl::UnavailableError(absl::StrCat("read ", found.path, ": it has begun to fail"));
     }
-    if (found.is_header_unread && !std::ranges::contains(lost, 0)) lost.insert(lost.begin(), 0);
+    if (found.is_header_unread && std::ranges::count(lost, 0) == 0) lost.insert(lost.begin(), 0);
     for (const uint64_t offset : lost) {
       result_.report.unread_pages.push_back(
           {.segment_number = static_cast<uint32_t>(found.segment->number),

@@ -19,7 +19,7 @@ constexpr size_t kLastingGapsMax = 100;
 Coverage Widened(Coverage coverage, const std::vector<storage::ListRange>& gaps) {
   if (coverage.kind != Coverage::Kind::kFilled) return coverage;
   for (const storage::ListRange& gap : gaps) {
-    if (std::ranges::contains(coverage.skipped, gap)) continue;
+    if (std::ranges::find(coverage.skipped, gap) != coverage.skipped.end()) continue;
     if (coverage.skipped.size() >= kLastingGapsMax) return {Coverage::Kind::kUnfilled};
     coverage.skipped.push_back(gap);
   }
