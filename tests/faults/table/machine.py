@@ -105,10 +105,6 @@ class Disk:
       while True:
         file.write(bytes(1 << 20))
 
-  @property
-  def is_filled(self) -> bool:
-    return (self._path / "foreign").exists()
-
   def give_room(self) -> bool:
     """Makes it large if another program has filled it, and returns whether one has."""
     if was_filled := _remove(self._path / "foreign"):

@@ -46,9 +46,7 @@ class Lookout:
       troubles = {
           Trouble.AWAY: voter in away,
           Trouble.CUT_OFF: voter in lonely or (lonely | away).issuperset(site.others_than(voter)),
-          # A node that cannot store a new epoch hands nothing over until it can.
-          Trouble.SLOW: (voter.disk.is_hanging or voter.disk.is_filled
-                         or is_thin and not full_links.isdisjoint(links))}
+          Trouble.SLOW: voter.disk.is_hanging or is_thin and not full_links.isdisjoint(links)}
       for trouble in filter(troubles.get, troubles):
         self.timeline.note(voter.name, trouble, self._looked_at, now)
       self._follow_the_links(voter)
