@@ -102,6 +102,11 @@ class PeerClient::PendingCall {
                    [this](const grpc::Status& status) { TakeAnswer(status); });
   }
   void Cancel() { context_.TryCancel(); }
+  // Its endpoint is no longer a contact. The peer may only have got another address, and the
+  // outcome of a forwarded call would be unknown, so that one goes on.
+  void OnContactGone() {
+    if (MethodOfKind(envelope_.kind) != Method::kForward) Cancel();
+  }
   const std::string& endpoint() const { return envelope_.endpoint; }
 
  private:
@@ -171,7 +176,7 @@ void PeerClient::SetContacts(const std::vector<gossip::Contact>& contacts) {
   }
   peers_.swap(peers);
   for (const auto& [call, endpoint] : calls_) {
-    if (!peers_.contains(endpoint)) call->Cancel();
+    if (!peers_.contains(endpoint)) call->OnContactGone();
   }
 }
 
@@ -295,7 +300,8 @@ void PeerClient::Start(PendingCall* call, const PeerConnection& connection) {
     absl::MutexLock lock(&mutex_);
     calls_.emplace(call, call->endpoint());
     // It is sent even so: to be cancelled is the shortest way to its reply.
-    if (stopping_ || !peers_.contains(call->endpoint())) call->Cancel();
+    if (stopping_) call->Cancel();
+    if (!peers_.contains(call->endpoint())) call->OnContactGone();
   }
   call->Send(connection);
 }

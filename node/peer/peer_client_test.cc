@@ -8,6 +8,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <thread>
@@ -325,6 +326,8 @@ class HangingUpPeer final : public grpc::CallbackGenericService {
   std::string endpoint() const { return ToString(endpoint_); }
   void HangUpOnNext(int call_count) { hang_up_count_ = call_count; }
   int call_count() const { return call_count_; }
+  // Runs `hook` before each answer. No call may be under way.
+  void BeforeAnswers(std::function<void()> hook) { before_answer_ = std::move(hook); }
 
   // What a call ends with if its connection stays.
   static absl::Status AnswerTo(const Scope& scope, size_t request_bytes) {
@@ -341,6 +344,7 @@ class HangingUpPeer final : public grpc::CallbackGenericService {
     void OnReadDone(bool) override {
       ++peer_->call_count_;
       if (peer_->hang_up_count_-- > 0) peer_->HangUp();
+      if (peer_->before_answer_ != nullptr) peer_->before_answer_();
       Finish(ToGrpcStatus(AnswerTo(*CallerOf(*context_)->scope, request_.Length()), context_));
     }
     void OnDone() override { delete this; }
@@ -367,6 +371,7 @@ class HangingUpPeer final : public grpc::CallbackGenericService {
   std::atomic<int> connection_fd_ = -1;  // The newest.
   std::atomic<int> hang_up_count_ = 0;
   std::atomic<int> call_count_ = 0;
+  std::function<void()> before_answer_;
   const std::unique_ptr<grpc::Server> server_;
   std::unique_ptr<ConnectionAcceptor> acceptor_;
 };
@@ -416,6 +421,12 @@ TEST_F(PeerClientRepeatTest, DoesNotRepeatAForwardedCall) {
   peer_.HangUpOnNext(1);
   EXPECT_EQ(Call(ForwardRequest()), absl::UnavailableError("connection lost"));
   EXPECT_EQ(peer_.call_count(), 2);
+}
+
+TEST_F(PeerClientRepeatTest, AForwardedCallIsAnsweredThoughItsPeerGetsAnotherAddress) {
+  ASSERT_EQ(Call(fetch_), AnswerTo(fetch_));
+  peer_.BeforeAnswers([this] { client_.SetContacts({}); });
+  EXPECT_EQ(Call(ForwardRequest()), AnswerTo(ForwardRequest()));
 }
 
 TEST(PeerClientAgeTest, NoCallFailsAsItsConnectionGrowsOld) {
