@@ -37,6 +37,7 @@
 #include "storage/format/run_format.h"
 #include "storage/format/segment.h"
 #include "storage/format/snapshot_file.h"
+#include "storage/format/spare.h"
 
 namespace slipstream::cli {
 namespace {
@@ -187,7 +188,7 @@ FileKind KindOfBytes(absl::string_view front) {
 FileKind KindOfName(absl::string_view name) {
   if (name == storage::kIdentityFileName) return FileKind::kIdentity;
   if (name == storage::kManifestFileName) return FileKind::kManifest;
-  if (name == storage::kManifestSpareFileName) return FileKind::kZeros;
+  if (absl::EndsWith(name, storage::kSpareSuffix)) return FileKind::kZeros;
   if (name == storage::kFloorFileName) return FileKind::kFloor;
   if (name == storage::kIndexFileName) return FileKind::kIndex;
   if (name == storage::kKeyCatalogFileName) return FileKind::kKeyCatalog;

@@ -2,18 +2,21 @@
 
 #include <algorithm>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/synchronization/mutex.h"
+#include "base/status_macros.h"
 #include "base/version.h"
 #include "gossip/marks/ledger.h"
 #include "gossip/marks/token.h"
 #include "node/files/members_file.h"
 #include "node/store/ledger_keeper.h"
 #include "storage/format/replace_file.h"
+#include "storage/format/spare.h"
 #include "storage/io/shared_thread.h"
 
 namespace slipstream::node {
@@ -26,6 +29,19 @@ bool HasBeenAlone(const LedgerKeeper& marks, const gossip::Ledger& ledger) {
   return !held.empty() && marks.others().empty() &&
          std::all_of(held.begin(), held.end(),
                      [&marks](const base::Version& version) { return marks.IsOwn(version.actor); });
+}
+
+// The file has a spare, since a node that cannot enter the next epoch can hand no write over.
+absl::Status SaveMembersFile(storage::FileSystem* fs, absl::string_view directory,
+                             const MembersFile& file) {
+  const std::string path = storage::JoinPath(directory, kMembersFileName);
+  const std::string bytes = EncodeMembersFile(file);
+  SLIP_RETURN_IF_ERROR(storage::ReplaceWithSpare(fs, path, bytes.size(), [&] {
+    return storage::ReplaceFile(fs, directory, kMembersFileName, bytes);
+  }));
+  // The file is saved all the same, and its next change tries again.
+  storage::KeepSpare(fs, path, bytes.size()).IgnoreError();
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -96,8 +112,7 @@ absl::Status MembersKeeper::Change(absl::FunctionRef<void(MembersFile&)> change)
   next.actor = engine_.actor();
   // The directory of an engine that has failed may be another's by now.
   absl::Status status = engine_.status();
-  if (status.ok())
-    status = storage::ReplaceFile(fs_, directory_, kMembersFileName, EncodeMembersFile(next));
+  if (status.ok()) status = SaveMembersFile(fs_, directory_, next);
   if (status.ok()) Set(std::move(next));
   absl::MutexLock error_lock(&saved_mutex_);
   save_error_ = status;

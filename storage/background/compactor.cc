@@ -9,7 +9,7 @@
 #include "base/status_macros.h"
 #include "storage/format/frame.h"
 #include "storage/format/segment.h"
-#include "storage/io/disk_full.h"
+#include "storage/format/spare.h"
 
 namespace slipstream::storage {
 namespace {
@@ -431,15 +431,10 @@ absl::Status Compactor::Drop() {
 
 // Writes the manifest, on a full disk in the place of the spare.
 absl::Status Compactor::Decide(const Manifest& manifest) {
-  absl::Status status = WriteManifest(fs_, directory_, manifest);
-  if (IsDiskFull(status) && has_spare_) {
-    has_spare_ = false;
-    SLIP_RETURN_IF_ERROR(fs_->Remove(JoinPath(directory_, kManifestSpareFileName)));
-    status = WriteManifest(fs_, directory_, manifest);
-    // At once: other files would take what is left of its space, and no segment could leave again.
-    // If this fails, so does MakeSpare, which tells why.
-    if (status.ok()) has_spare_ = CreateManifestSpare(fs_, directory_, manifest).ok();
-  }
+  has_spare_ = false;  // It may go, or become too small.
+  absl::Status status = ReplaceWithSpare(fs_, JoinPath(directory_, kManifestFileName),
+                                         EncodeManifest(manifest).size(),
+                                         [&] { return WriteManifest(fs_, directory_, manifest); });
   // Which of the two manifests a crash would leave may be unknown now. Either is right, as long as
   // nothing is appended to the segment and its file stays.
   if (status.ok() || absl::IsResourceExhausted(status)) return status;
@@ -448,7 +443,8 @@ absl::Status Compactor::Decide(const Manifest& manifest) {
 
 absl::Status Compactor::MakeSpare() {
   if (has_spare_ || log_->is_out_of_space()) return absl::OkStatus();
-  const absl::Status status = CreateManifestSpare(fs_, directory_, Manifest{.gaps = gaps_});
+  const absl::Status status = KeepSpare(fs_, JoinPath(directory_, kManifestFileName),
+                                        EncodeManifest({.gaps = gaps_}).size());
   if (absl::IsResourceExhausted(status)) return absl::OkStatus();
   has_spare_ = status.ok();
   return status;

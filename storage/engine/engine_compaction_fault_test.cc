@@ -217,14 +217,14 @@ TEST_F(EngineCompactionFaultTest, ManifestIsWrittenInThePlaceOfItsSpare) {
   }
   Open();  // Otherwise a dead segment would leave unread, in the step that makes the spare.
   ASSERT_OK(engine_->Maintain());
-  while (!Exists(fs_, JoinPath(kDirectory, kManifestSpareFileName))) ASSERT_OK(engine_->Maintain());
+  while (!Exists(fs_, JoinPath(kDirectory, "manifest.spare"))) ASSERT_OK(engine_->Maintain());
   ASSERT_EQ(engine_->stats().compacted_segment_count, 0u);
   fs_.set_capacity_bytes(fs_.used_bytes());
   while (engine_->stats().compacted_segment_count == 0) ASSERT_OK(engine_->Maintain());
   // A shorter spare has taken its place at once, so the next segment can leave on a full disk too.
   fs_.set_capacity_bytes(fs_.used_bytes());
   while (engine_->stats().compacted_segment_count == 1) ASSERT_OK(engine_->Maintain());
-  EXPECT_TRUE(Exists(fs_, JoinPath(kDirectory, kManifestSpareFileName)));
+  EXPECT_TRUE(Exists(fs_, JoinPath(kDirectory, "manifest.spare")));
   CheckValues();
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/check.h"
@@ -18,6 +19,7 @@
 #include "storage/format/key_catalog.h"
 #include "storage/format/run_format.h"
 #include "storage/format/segment.h"
+#include "storage/format/spare.h"
 #include "storage/log/log_recovery.h"
 #include "storage/sorted_log/run_reader.h"
 
@@ -44,16 +46,14 @@ Inventory TakeInventory(const std::vector<std::string>& names) {
     const std::string finished = name.substr(0, name.size() - std::min<size_t>(4, name.size()));
     if (name == kIdentityFileName) {
       inventory.has_identity = true;
-    } else if (name == kManifestSpareFileName) {
-      inventory.temporary_names.push_back(name);
     } else if (const absl::optional<uint64_t> number = ParseSegmentFileName(name)) {
       inventory.segment_numbers.push_back(*number);
     } else if (const absl::optional<uint64_t> run_number = ParseRunFileName(name)) {
       inventory.run_numbers.push_back(*run_number);
     } else if (name == TemporaryName(finished) && IsStoreFileName(finished)) {
       inventory.temporary_names.push_back(name);
-    } else if (name == kIndexFileName) {
-      // Derived: says nothing about whose directory it is.
+    } else if (name == kIndexFileName || absl::EndsWith(name, kSpareSuffix)) {
+      // Derived or empty: says nothing about whose directory it is.
     } else if (name != "lock" && name != "lost+found") {
       inventory.other_names.push_back(name);
     }

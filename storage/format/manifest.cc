@@ -12,15 +12,13 @@
 #include "base/status_macros.h"
 #include "storage/ceilings.h"
 #include "storage/format/frame.h"
+#include "storage/format/replace_file.h"
 #include "storage/format/segment.h"
-#include "storage/io/disk_full.h"
 
 namespace slipstream::storage {
 namespace {
 
 constexpr size_t kManifestCrcedFrom = offsetof(ManifestHeader, format_version);
-// On a full disk it is shorter.
-constexpr uint64_t kSpareBytes = 64 << 10;
 
 uint64_t ManifestBytes(uint64_t gap_count) {
   return kManifestHeaderBytes + gap_count * kSegmentGapBytes;
@@ -56,15 +54,6 @@ absl::Status CheckManifest(const Manifest& manifest) {
     }
   }
   return absl::OkStatus();
-}
-
-absl::Status WriteWhole(FileSystem* fs, const std::string& path, absl::string_view bytes) {
-  if (absl::Status status = fs->Remove(path); !status.ok() && !absl::IsNotFound(status)) {
-    return status;
-  }
-  SLIP_ASSIGN_OR_RETURN(const std::unique_ptr<File> file, fs->Open(path, OpenMode::kCreate));
-  SLIP_RETURN_IF_ERROR(file->Write(0, bytes));
-  return file->SyncData();
 }
 
 }  // namespace
@@ -164,22 +153,12 @@ absl::StatusOr<Manifest> ReadManifest(FileSystem* fs, absl::string_view director
 absl::Status WriteManifest(FileSystem* fs, absl::string_view directory, const Manifest& manifest) {
   const std::string path = JoinPath(directory, kManifestFileName);
   const std::string temporary_path = TemporaryName(path);
-  absl::Status status = WriteWhole(fs, temporary_path, EncodeManifest(manifest));
+  absl::Status status = WriteWholeFile(fs, temporary_path, EncodeManifest(manifest));
   if (status.ok()) status = fs->Rename(temporary_path, path);
   if (status.ok()) return fs->SyncDirectory(directory);
   // The first error is the one to report; Open removes what is left here.
   fs->Remove(temporary_path).IgnoreError();
   return status;
-}
-
-absl::Status CreateManifestSpare(FileSystem* fs, absl::string_view directory,
-                                 const Manifest& manifest) {
-  const std::string path = JoinPath(directory, kManifestSpareFileName);
-  const uint64_t needed_bytes = 2 * ManifestBytes(manifest.gaps.size());
-  for (uint64_t bytes = std::max(kSpareBytes, needed_bytes);; bytes /= 2) {
-    const absl::Status status = WriteWhole(fs, path, std::string(bytes, '\0'));
-    if (!IsDiskFull(status) || bytes / 2 < needed_bytes) return status;
-  }
 }
 
 }  // namespace slipstream::storage

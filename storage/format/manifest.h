@@ -26,8 +26,6 @@
 namespace slipstream::storage {
 
 inline constexpr absl::string_view kManifestFileName = "manifest";
-// Zeros, to be given up when the disk is too full for a new manifest.
-inline constexpr absl::string_view kManifestSpareFileName = "manifest.spare";
 
 inline constexpr uint64_t kManifestMagic = 0x494e414d'50494c53;  // "SLIPMANI"
 inline constexpr uint32_t kManifestFormatVersion = 1;
@@ -111,10 +109,6 @@ absl::StatusOr<Manifest> ReadManifest(FileSystem* fs, absl::string_view director
 // Replaces the manifest of `directory` in one atomic, durable step: after an error or a crash the
 // old or the new one is there.
 absl::Status WriteManifest(FileSystem* fs, absl::string_view directory, const Manifest& manifest);
-
-// Makes the spare of `directory`, large enough for a successor of `manifest`; there must be none.
-absl::Status CreateManifestSpare(FileSystem* fs, absl::string_view directory,
-                                 const Manifest& manifest);
 
 }  // namespace slipstream::storage
 

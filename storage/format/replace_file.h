@@ -13,6 +13,9 @@ namespace slipstream::storage {
 absl::Status ReplaceFile(FileSystem* fs, absl::string_view directory, absl::string_view name,
                          absl::string_view bytes);
 
+// Creates the file `path` in the place of any other, with the content `bytes`, and syncs that.
+absl::Status WriteWholeFile(FileSystem* fs, absl::string_view path, absl::string_view bytes);
+
 }  // namespace slipstream::storage
 
 #endif  // SLIPSTREAM_STORAGE_FORMAT_REPLACE_FILE_H_

@@ -74,9 +74,17 @@ TEST_F(UnfitVoterTest, ALeaderWithAFullDiskIsReplaced) {
   ExpectReplacedAndNamed("is full");
 }
 
-TEST_F(UnfitVoterTest, OneThatCannotSaveTheNextEpochSeesItsPeersReadyAndLetsNoCallWait) {
+TEST_F(UnfitVoterTest, OneWithoutAFreeByteEntersTheNextEpoch) {
   storage::MemoryFileSystem& disk = cluster_.disk(leader_);
   disk.set_capacity_bytes(disk.used_bytes());
+  WatchOf(leader_).Look(DiskWatch::Space::kNone);
+  Rest();
+  ASSERT_NE(Elect(nodes_[1])[0], leader_);
+  EXPECT_EQ(ViewOf(leader_).number, ViewOf(nodes_[1]).number);
+}
+
+TEST_F(UnfitVoterTest, OneThatCannotSaveTheNextEpochSeesItsPeersReadyAndLetsNoCallWait) {
+  cluster_.disk(leader_).set_capacity_bytes(1);
   WatchOf(leader_).Look(DiskWatch::Space::kNone);
   Rest();
   ASSERT_EQ(Show(nodes_[1], Get("k")), "absent");
@@ -202,7 +210,7 @@ TEST_F(UnfitVoterTest, AVoterThatCouldNotSaveAWindowCanLeadAgainOnceItHasRoom) {
   Rest();
   Rest();
   storage::MemoryFileSystem& disk = cluster_.disk(leader_);
-  disk.set_capacity_bytes(disk.used_bytes());
+  disk.set_capacity_bytes(1);
   const ConfirmRequest request{.window_end = base::HlcFromTime(cluster_.now())};
   ASSERT_THAT(cluster_.Answer(nodes_[1], leader_, request, cluster_.at(leader_).store().scope()),
               HasReason(base::kReasonDiskFull));

@@ -1,0 +1,30 @@
+// A spare: a file of zeros beside a small file, which keeps space for its next content. So that
+// file can be replaced even when another program has filled the disk.
+#ifndef SLIPSTREAM_STORAGE_FORMAT_SPARE_H_
+#define SLIPSTREAM_STORAGE_FORMAT_SPARE_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "storage/io/file_system.h"
+
+namespace slipstream::storage {
+
+// What follows the name of a file in that of its spare.
+inline constexpr absl::string_view kSpareSuffix = ".spare";
+
+// Gives the file `path`, which is about `file_bytes` long, a spare unless it has one that is large
+// enough. Errors as the file system.
+absl::Status KeepSpare(FileSystem* fs, const std::string& path, uint64_t file_bytes);
+
+// Runs `replace`, which replaces the file `path`. If the disk is full, it gives the spare up, runs
+// `replace` again, and makes a new spare of the space that is left, if that is enough.
+absl::Status ReplaceWithSpare(FileSystem* fs, const std::string& path, uint64_t file_bytes,
+                              absl::FunctionRef<absl::Status()> replace);
+
+}  // namespace slipstream::storage
+
+#endif  // SLIPSTREAM_STORAGE_FORMAT_SPARE_H_
