@@ -33,7 +33,7 @@ class ManualTest(unittest.TestCase):
 
   def test_has_each_option_and_example_of_each_command_of_slipctl(self):
     page = self.read("man1/slipctl.1.gz")
-    commands = re.findall(r"(?m)^\w+", run(self.usr / "bin/slipctl", "__complete"))
+    commands = re.findall(r"(?m)^[\w-]+", run(self.usr / "bin/slipctl", "__complete"))
     self.assertIn("put", commands)
     for command in commands:
       self.assert_has_lists_of(page, run(self.usr / "bin/slipctl", command, "--help"))
