@@ -40,11 +40,12 @@ has_version() {
 
 require_version() {
   has_version "$1" "$2" && return
-  echo "setup.sh: the tests need $1 $2 or later in the PATH, and Debian has no such package." >&2
+  echo "setup.sh: the tests need $1 $2 or later in $PATH, and Debian has no such package." >&2
   exit 1
 }
 
-! $for_tests || require_version node 26
+# Tests have the PATH of .bazelrc.
+! $for_tests || PATH=/usr/local/bin:/usr/bin:/bin require_version node 26
 ! $for_all || require_version cmake 4.4
 
 mapfile -t libraries < <(grep --invert-match '^#' bazel/deps/debian_packages.txt)

@@ -58,6 +58,11 @@ class LibraryTest(harness.TestCase):
   def test_the_cases_in_javascript(self):
     self.node(os.path.join(HERE, "library_cases.js"), ENDPOINT=self.daemon().start().endpoint)
 
+  def test_the_tests_run_on_a_version_of_node_that_the_library_supports(self):
+    package = json.loads((self.home / "node_modules/slipstream-kv/package.json").read_text())
+    least = int(package["engines"]["node"].removeprefix(">="))
+    self.assertGreaterEqual(int(self.node("--print", "parseInt(process.versions.node)")), least)
+
   def test_it_has_the_version_of_the_daemon(self):
     package = json.loads((self.home / "node_modules/slipstream-kv/package.json").read_text())
     self.assertIn(package["version"], harness.run([harness.SLIPSTREAMD, "--version"]).text.split())
