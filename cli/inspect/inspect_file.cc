@@ -34,10 +34,10 @@
 #include "storage/format/key_catalog.h"
 #include "storage/format/key_run_format.h"
 #include "storage/format/manifest.h"
+#include "storage/format/replace_file.h"
 #include "storage/format/run_format.h"
 #include "storage/format/segment.h"
 #include "storage/format/snapshot_file.h"
-#include "storage/format/spare.h"
 
 namespace slipstream::cli {
 namespace {

@@ -16,7 +16,6 @@
 #include "node/files/members_file.h"
 #include "node/store/ledger_keeper.h"
 #include "storage/format/replace_file.h"
-#include "storage/format/spare.h"
 #include "storage/io/shared_thread.h"
 
 namespace slipstream::node {

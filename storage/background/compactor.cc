@@ -8,8 +8,8 @@
 #include "base/error_reason.h"
 #include "base/status_macros.h"
 #include "storage/format/frame.h"
+#include "storage/format/replace_file.h"
 #include "storage/format/segment.h"
-#include "storage/format/spare.h"
 
 namespace slipstream::storage {
 namespace {

@@ -17,9 +17,9 @@
 #include "storage/format/floor_file.h"
 #include "storage/format/index_file.h"
 #include "storage/format/key_catalog.h"
+#include "storage/format/replace_file.h"
 #include "storage/format/run_format.h"
 #include "storage/format/segment.h"
-#include "storage/format/spare.h"
 #include "storage/log/log_recovery.h"
 #include "storage/sorted_log/run_reader.h"
 
