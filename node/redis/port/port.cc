@@ -124,11 +124,12 @@ class Port::Threads {
                      ended.Notify();
                    }});
     ended.WaitForNotification();
-    const auto has_them = [&last](const MemberState& member) {
-      return !member.self &&
-             (member.reachable || member.last_agreed_at > base::TimeFromHlc(last.hlc));
+    // Whoever is still in reach has them. One that has gone must have said so.
+    const auto is_in_reach = [](const MemberState& member) {
+      return !member.self && member.reachable;
     };
-    return spread.ok() && absl::c_any_of(service.replica->view()->members, has_them);
+    return spread.ok() && (absl::c_any_of(service.replica->view()->members, is_in_reach) ||
+                           !service.replica->store().floors().IsUnconfirmed(last));
   }
 
   void Complete(gossip::Fitness& fitness) { parts_.standing.Complete(*shared().service, fitness); }
