@@ -18,7 +18,7 @@ def script() -> str:
   procedures, rest = text.index("## Renew a certificate"), text.index("## The status page in a")
   text = text[:procedures] + text[rest:]
   grpc_port, admin_port = harness.free_ports(2)
-  text = text.replace("n1:7400", f"127.0.0.1:{grpc_port}")
+  text = text.replace("n1:7400", f"localhost:{grpc_port}")
   text = text.replace("n1:7480", f"127.0.0.1:{admin_port}")
   # One node stands in for the cluster of docs/guides/cluster.md.
   lines = ["set -euo pipefail", "trap 'kill $(jobs -p); wait' EXIT",
