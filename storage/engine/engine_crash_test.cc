@@ -257,7 +257,7 @@ void AddTransactions(const Options& compacting, std::vector<Course>& plan) {
                       .step_count = 30,
                       .maintenance_per_step = 2,
                       .large_transactions = true};
-  AddCourses(transactions, {{1, 3300}, {2, 430}, {3, 3900}, {4, 930}, {5, 2000}}, plan);
+  AddCourses(transactions, {{1, 2400}, {2, 430}, {3, 3900}, {4, 690}, {5, 2000}, {6, 6600}}, plan);
   Course queued = transactions;
   queued.name = "QueuedTransactions";
   queued.write_queue_depth = 4;
@@ -317,7 +317,7 @@ void AddCollecting(const Options& compacting, std::vector<Course>& plan) {
   collecting.step_count = 24;
   collecting.options = ColdOptions();
   collecting.options.compaction_step_bytes = compacting.compaction_step_bytes;
-  AddCourses(collecting, {{1, 22'000}}, plan);
+  AddCourses(collecting, {{1, 16'400}, {2, 32'000}}, plan);
 }
 
 // Keys that are discarded, and filled below the floor.
@@ -355,19 +355,21 @@ std::vector<Course> Plan() {
   AddCourses({.name = "Hot", .options = small},
              {{1, 1000},
               {2, 770},
-              {3, 780},
+              {3, 560},
               {4, 260},
               {5, 300},
               {6, 380},
               {7, 390},
               {8, 990},
               {9, 2100},
-              {10, 350}},
+              {10, 350},
+              {11, 290}},
              plan);
   AddCourses({.name = "SyncInterval", .options = WithSync(small, SyncPolicy::kInterval)},
              {{4, 350}}, plan);
   AddCourses({.name = "SyncNone", .options = WithSync(small, SyncPolicy::kNone)}, {{4, 350}}, plan);
-  AddCourses(compaction, {{1, 1000}, {2, 640}, {3, 1100}, {4, 510}, {5, 850}, {7, 770}}, plan);
+  AddCourses(compaction, {{1, 1000}, {2, 640}, {3, 800}, {4, 510}, {5, 850}, {7, 770}, {8, 670}},
+             plan);
   AddCourses(compaction_without_sync, {{1, 1000}, {2, 640}, {4, 750}, {5, 850}, {7, 1200}}, plan);
   AddCourses({.name = "Cold", .options = ColdOptions(), .step_count = 40},
              {{1, 6200}, {2, 10'400}, {3, 9500}, {4, 16'200}, {5, 7000}, {6, 11'000}, {8, 13'400}},
