@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/synchronization/notification.h"
 #include "base/check.h"
 #include "base/random.h"
 #include "base/testing/status_matchers.h"
@@ -81,9 +82,16 @@ TEST_P(EngineScrubThreadsTest, WhatIsSoundStaysAndWhatIsDamagedGoes) {
   threads.emplace_back([&] {
     while (!done) SLIP_CHECK_OK(engine_->Flush(Engine::FlushMode::kSync).status());
   });
+  // Compaction reads the damaged record too, and only the first reader counts its key.
+  absl::Notification scrubbed;
   threads.emplace_back([&] {
+    scrubbed.WaitForNotification();
     while (!done) SLIP_CHECK_OK(engine_->Maintain().status());
   });
+  while (engine_->stats().scrub_damaged_key_count == 0 && engine_->stats().scrub_pass_count == 0) {
+    SLIP_CHECK_OK(engine_->Scrub().status());
+  }
+  scrubbed.Notify();
   while (finished_count < kWriterCount || engine_->stats().scrub_pass_count < kPassCount) {
     SLIP_CHECK_OK(engine_->Scrub().status());
   }
