@@ -54,6 +54,22 @@ def brief(value) -> str:
   return repr(value if value is None else value[:20])
 
 
+def read(kv, keys: list) -> list:
+  """Returns what a node has of `keys`.
+
+  A node that was killed before its new cluster had filled it refuses to call a key absent. Such a
+  key counts as not found, so an acknowledged value must still be served.
+  """
+  try:
+    return list(kv.MultiGet(kv_pb2.MultiGetRequest(keys=keys), timeout=ROUND_SECONDS_MAX).items)
+  except grpc.RpcError as error:
+    if "has a new data directory" not in error.details():
+      raise
+  if len(keys) == 1:
+    return [kv_pb2.MultiGetResponse().items.add(found=False)]
+  return [item for key in keys for item in read(kv, [key])]
+
+
 class KeyHistory:
   """What the clients know of one key, which one writer alone writes."""
 
@@ -114,7 +130,7 @@ class Writer:
   def check(self, kv):
     """Asserts that a node has all that was acknowledged."""
     keys = list(self.histories)
-    items = kv.MultiGet(kv_pb2.MultiGetRequest(keys=keys), timeout=ROUND_SECONDS_MAX).items
+    items = read(kv, keys)
     assert len(items) == len(keys), f"{len(items)} answers to {len(keys)} keys"
     for key, item in zip(keys, items):
       problem = self.histories[key].problem(item)
