@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/check.h"
@@ -52,7 +51,7 @@ Inventory TakeInventory(const std::vector<std::string>& names) {
       inventory.run_numbers.push_back(*run_number);
     } else if (name == TemporaryName(finished) && IsStoreFileName(finished)) {
       inventory.temporary_names.push_back(name);
-    } else if (name == kIndexFileName || absl::EndsWith(name, kSpareSuffix)) {
+    } else if (name == kIndexFileName || name == absl::StrCat(kManifestFileName, kSpareSuffix)) {
       // Derived or empty: says nothing about whose directory it is.
     } else if (name != "lock" && name != "lost+found") {
       inventory.other_names.push_back(name);

@@ -469,6 +469,8 @@ TEST_F(EngineTest, ForeignDirectoriesAreRefusedAndLeftAlone) {
   };
   fs_.Install("/text/notes.txt", "mine");
   expect_foreign(open("/text"), "/text holds notes.txt but no identity");
+  fs_.Install("/keys/house.spare", "mine");
+  expect_foreign(open("/keys"), "/keys holds house.spare but no identity");
   fs_.Install("/log/0000000000000001.log", "mine");
   expect_foreign(open("/log"), "holds 0000000000000001.log but no identity");
   fs_.Install("/identity/identity", "Dear diary, this is not yours.");
