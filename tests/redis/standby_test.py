@@ -62,7 +62,11 @@ class StandbyTest(ports.RedisTestCase):
     wait_until_none(lambda: "LOADING" not in client("set", os.urandom(8), os.urandom(500_000)))
     self.assertRaises(EOFError, client.read)
     wait_until_none(lambda: fetch(full, "/readyz").status != 503)
+    client = self.connect_when_ready(other)
+    for number in range(90):  # More than the full disk holds.
+      self.assertEqual(client("set", number, os.urandom(500_000)), "+OK")
     other.stop()
+    self.assertIn("event=redis_writes_kept", other.log())
     self.assertEqual(self.connect_when_ready(full)("get", "a"), b"1")
 
   def test_two_that_start_beside_a_silent_voter_serve_once_they_agree(self):

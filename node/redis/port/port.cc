@@ -17,6 +17,7 @@
 #include "absl/types/optional.h"
 #include "base/check.h"
 #include "base/status_macros.h"
+#include "gossip/condition.h"
 #include "node/redis/port/client_loop.h"
 #include "node/redis/port/group_keeper.h"
 #include "node/redis/port/own_standing.h"
@@ -124,11 +125,12 @@ class Port::Threads {
                      ended.Notify();
                    }});
     ended.WaitForNotification();
-    // Whoever is still in reach has them. One that has gone must have said so.
-    const auto is_in_reach = [](const MemberState& member) {
-      return !member.self && member.reachable;
+    // Whoever is still in reach and stores writes has them. Any other must have said so.
+    const auto was_awaited = [](const MemberState& member) {
+      return !member.self && member.reachable &&
+             gossip::CanRelieve(member.conditions, gossip::Duty::kVote);
     };
-    return spread.ok() && (absl::c_any_of(service.replica->view()->members, is_in_reach) ||
+    return spread.ok() && (absl::c_any_of(service.replica->view()->members, was_awaited) ||
                            !service.replica->store().floors().IsUnconfirmed(last));
   }
 
