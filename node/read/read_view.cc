@@ -212,7 +212,7 @@ absl::StatusOr<ReadResult> ReadView::Judge(absl::string_view key, const absl::St
   }
   SLIP_RETURN_IF_ERROR(parts_.clock->Check(*read, clock_));
   // A lost record may have replaced or deleted the value that is left.
-  const bool may_be_replaced = absl::IsDataLoss(gap);
+  const bool may_be_replaced = parts_.lacks_records && parts_.behind != Behind::kVouched;
   if (!gap.ok() && (!read->found || parts_.reading == Reading::kForWrite || may_be_replaced)) {
     const bool is_of_mirror = base::ReasonOf(gap) == base::kReasonMirrorIncomplete;
     if (is_of_mirror && !parts_.gaps->IsOwn(key, read->version)) return gap;

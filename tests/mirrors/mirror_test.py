@@ -328,7 +328,8 @@ class GuardTest(HubAndEdgeTestCase):
       self.edge.start()
       self.assertEqual(cluster.outcome_of(self.edge.get, b"config/lost"), "MIRROR_INCOMPLETE")
       self.assertEqual(cluster.outcome_of(values, self.edge, b"config/"), "MIRROR_INCOMPLETE")
-      self.assertEqual(self.edge.get(b"config/a").value, b"1")
+      self.assertEqual(cluster.outcome_of(self.edge.get, b"config/a"), "MIRROR_INCOMPLETE")
+      self.assertEqual(self.ctl(self.edge, "get", "config/a", "--allow-behind").text, "1\n")
       self.assertIn("lost records to damage", self.ctl(self.edge, "count", "config/", code=4).error)
       wait_for_problem(self.edge, b"config/", "lost records to damage")
       wait_until_none(lambda: ask(self.edge, "/readyz").status != 200)
@@ -341,6 +342,18 @@ class GuardTest(HubAndEdgeTestCase):
     self.edge.stop()
     self.assertEqual(values(self.edge.start(), b"config/"),
                      {**self.CONFIG, b"config/lost": noise(400)})
+
+  def test_an_edge_whose_log_has_lost_a_write_does_not_serve_the_value_before_it(self):
+    self.edge.put(b"shop/a", noise(400))
+    self.assert_mirrored(self.edge, self.hub)
+    self.hub.stop()
+    self.edge.put(b"shop/later")  # Else the damage would look like a torn end.
+    self.edge.kill()
+    harness.damage(self.edge, noise(400))
+    self.edge.start()
+    self.assertEqual(cluster.outcome_of(self.edge.get, b"shop/a"), "MIRROR_INCOMPLETE")
+    self.edge.put(b"shop/a", b"new")
+    self.assertEqual(self.edge.get(b"shop/a").value, b"new")
 
   def loss_of_edge(self) -> list:
     return re.findall(r"`slipctl\s+accept-loss\s+(\w+)`", self.ctl(self.edge, "status").text)
